@@ -1,8 +1,13 @@
 //! The entries of the cluster's event journal. They are structured for searching, and `Display`
 //! formats them for users.
 
+mod links;
 mod lockspace;
+mod plan;
 mod quorum_device;
+mod stored;
+#[cfg(test)]
+mod tests;
 mod text;
 mod ticket;
 
@@ -13,17 +18,13 @@ use serde::{Deserialize, Serialize};
 
 use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
 
+pub use links::Linker;
 pub use lockspace::{LockspaceChange, LockspaceEvent};
+pub use plan::{ActionList, PlannedAction, Reason, ResourceList};
 pub use quorum_device::DeviceEvent;
+pub use stored::Mention;
 pub use text::list_within;
 pub use ticket::TicketEvent;
-
-/// The reason given for a plan that a configuration change ([`JournalEvent::Changed`]) triggered.
-/// This text is stored in the journal's files.
-pub const CONFIGURATION_CHANGED: &str = "the configuration changed";
-
-/// The reason given for a plan that only continues the work of an interrupted plan.
-pub const CONTINUED: &str = "the previous plan was interrupted";
 
 /// The client name that is recorded when a node imports its existing `cib.xml` as the configuration
 /// of a new cluster.
@@ -80,15 +81,9 @@ pub enum JournalEvent {
         reason: Option<String>,
     },
     /// The execution of a plan started.
-    Plan {
-        plan: u64,
-        /// The events that triggered the plan.
-        reasons: Vec<String>,
-        /// The action descriptions, such as `start web on ser2`. Probes and monitors come last.
-        actions: Vec<String>,
-    },
+    Plan { plan: u64, reasons: Vec<Reason>, actions: ActionList },
     /// A plan was aborted. Its running operations still finish.
-    Aborted { plan: u64, reason: String },
+    Aborted { plan: u64, reason: Reason },
     /// A plan finished.
     Finished {
         plan: u64,
@@ -118,6 +113,9 @@ pub enum JournalEvent {
         /// `true` if the result is the one that the plan expected.
         expected: bool,
         exec_time_ms: u64,
+        /// The plan that waited for this result, if there is one and the recording version stores it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        plan: Option<u64>,
     },
     /// A resource's fail count increased.
     FailCount {
@@ -132,12 +130,8 @@ pub enum JournalEvent {
     Cleared {
         resource: ResourceId,
         node: NodeName,
-        /// The trigger: `cleanup`, `refresh` or `plan`. Empty if an older version recorded the
-        /// event.
-        // Serialized as `trigger`, because a stored event already uses `by` for the node that
-        // recorded it.
-        #[serde(rename = "trigger", default)]
-        by: String,
+        #[serde(default)]
+        trigger: ClearTrigger,
         /// `true` if the resource is no longer in the configuration.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         deleted: bool,
@@ -210,39 +204,34 @@ pub enum JournalEvent {
     Lockspace(LockspaceEvent),
 }
 
-/// An operation in the action list of a [`JournalEvent::Plan`], stored as `start web:1 on ser2`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PlannedAction<'a> {
-    pub name: &'a str,
-    /// The resource, without an instance number.
-    pub resource: &'a str,
-    pub node: &'a str,
+/// The origin of a request to clear the failures and history of a resource.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClearTrigger {
+    Cleanup,
+    Refresh,
+    /// The cluster itself, because the records have expired or are outdated.
+    Plan,
+    /// Another version has recorded the event.
+    #[default]
+    #[serde(rename = "", other)]
+    Unknown,
 }
 
-impl<'a> PlannedAction<'a> {
-    /// The maximum number of actions that a journal entry lists for a plan. If there are more, one
-    /// extra item gives the number of omitted actions.
-    pub const LISTED_MAX: usize = 40;
-
-    /// Parses an item such as `start web:1 on ser2`. Returns `None` unless the item describes an
-    /// operation of a resource.
-    pub fn parse(item: &'a str) -> Option<Self> {
-        let [node, _on, resource, name] = item.rsplitn(4, ' ').collect::<Vec<_>>()[..] else {
-            return None;
-        };
-        Some(Self { name, resource: base_id(resource), node })
-    }
-}
-
-/// Splits the action list of a plan's journal entry into the listed actions and the number of
-/// omitted actions.
-fn split_unlisted(actions: &[String]) -> (&[String], usize) {
-    match actions.split_at_checked(PlannedAction::LISTED_MAX) {
-        Some((listed, [last])) => {
-            (listed, last.split(' ').find_map(|word| word.parse().ok()).unwrap_or(1))
+impl ClearTrigger {
+    /// Returns the reason for the plan that follows the clearing of `resources`.
+    pub fn reason(self, resources: Vec<ResourceId>) -> Reason {
+        match self {
+            Self::Cleanup => Reason::Cleanup(ResourceList(resources)),
+            Self::Refresh => Reason::Refresh(ResourceList(resources)),
+            Self::Plan | Self::Unknown => Reason::Outdated(ResourceList(resources)),
         }
-        _ => (actions, 0),
     }
+}
+
+/// Splits the `client` of an event, such as `ser1/pcs`, into the node and the tool.
+pub fn split_client(client: &str) -> (&str, &str) {
+    client.split_once('/').unwrap_or((client, ""))
 }
 
 /// Returns `true` if `text` has `name` as a word, possibly with an instance number or a port.
@@ -254,7 +243,31 @@ pub fn mentions(text: &str, name: &str) -> bool {
         })
 }
 
+impl Mention<'_> {
+    /// Returns `true` if this is the thing called `name`, or an instance of it.
+    fn is(self, name: &str) -> bool {
+        match self {
+            Self::Resource(id) => id.as_str() == name || base_id(id.as_str()) == name,
+            Self::Node(node) => node.as_str() == name,
+            Self::Name(own) => own == name,
+            Self::Unknown(text) => mentions(text, name),
+        }
+    }
+}
+
 impl JournalEvent {
+    /// Parses a stored or streamed event of any version. Returns `None` if its kind is unknown.
+    pub fn from_line(line: &str) -> Option<Self> {
+        let mut event = serde_json::from_str(line).ok()?;
+        // A line has one key `text`, so the description of a warning replaces the warning.
+        if let Self::Warned { node, text } = &mut event
+            && let Some(warning) = text.strip_prefix(&format!("{node}: "))
+        {
+            *text = warning.to_owned();
+        }
+        Some(event)
+    }
+
     /// Returns the single resource that the event is about.
     pub fn resource(&self) -> Option<&ResourceId> {
         let (Self::Operation { resource, .. }
@@ -306,21 +319,26 @@ impl JournalEvent {
     /// there.
     pub fn concerns(&self, name: &str) -> bool {
         let is_in = |texts: &[String]| texts.iter().any(|text| mentions(text, name));
+        let is_among = |all: Vec<Mention<'_>>| all.into_iter().any(|one| one.is(name));
         self.node().is_some_and(|node| node.as_str() == name)
-            || self.resource().is_some_and(|id| mentions(id.as_str(), name))
+            || self.resource().is_some_and(|id| Mention::Resource(id).is(name))
             || match self {
-                Self::Plan { reasons, actions, .. } => is_in(reasons) || is_in(actions),
+                Self::Plan { reasons, actions, .. } => {
+                    reasons.iter().map(Reason::mentions).any(is_among)
+                        || actions.listed.iter().map(PlannedAction::mentions).any(is_among)
+                }
+                Self::Aborted { reason, .. } => is_among(reason.mentions()),
                 Self::Changed { user, changes, subjects, .. } => {
                     user == name || is_in(subjects) || is_in(changes)
                 }
                 Self::FencingRequested { user, .. } => user == name,
-                Self::Aborted { reason: text, .. }
-                | Self::PlanFailed { reason: text, .. }
+                Self::PlanFailed { reason: text, .. }
                 | Self::FencingFailed { reason: text, .. }
                 | Self::Fenced { proof: text, .. }
                 | Self::Warned { text, .. } => mentions(text, name),
                 Self::SplitHealed { peer, resources, .. } => {
-                    peer.as_str() == name || resources.iter().any(|id| mentions(id.as_str(), name))
+                    peer.as_str() == name
+                        || resources.iter().any(|id| Mention::Resource(id).is(name))
                 }
                 Self::Link { peer, .. } => peer.as_str() == name,
                 Self::ConnectionMoved { from, to, .. } => {

@@ -30,7 +30,7 @@ pub const LOG: Target = Target {
 const EVENTS: &[&str] = &[
     r#"{"kind":"lost","node":"n2","orderly":true,"by":1,"number":5,"time":1767225600000,"text":"n2 left"}"#,
     r#"{"kind":"operation","resource":"web","action":"start","interval_ms":0,"expected":false,"exec_time_ms":5,"by":1,"number":6,"time":5,"text":"web failed"}"#,
-    r#"{"kind":"plan","actions":["start web","stop db"],"by":1,"number":7,"time":5,"text":"plan: start web, stop db"}"#,
+    r#"{"kind":"plan","plan":1,"reasons":["cleanup of web, db"],"actions":["start web on n1","and 2 more"],"by":1,"number":7,"time":5,"text":"plan: start web, stop db"}"#,
 ];
 
 fn files() -> Vec<Vec<u8>> {
@@ -125,7 +125,7 @@ fn read_event(input: &[u8]) -> bool {
 
 /// Calls every accessor that is used to display an event.
 pub(crate) fn show_event(event: &Event) {
-    let known = serde_json::from_str::<model::journal::JournalEvent>(&event.line).ok();
+    let known = model::journal::JournalEvent::from_line(&event.line);
     let shown = (event.text(), known.map(|known| (known.brief(20), known.concerns("web"))));
     std::hint::black_box((shown, event.membership_change(), event.operation()));
 }

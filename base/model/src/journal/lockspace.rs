@@ -73,9 +73,8 @@ impl fmt::Display for LockspaceEvent {
         let names = list_within(&self.lockspaces, ", ", NAMES_CHARS_MAX, 0);
         let noun = if self.lockspaces.len() == 1 { "lockspace" } else { "lockspaces" };
         let spaces = format_args!("{noun} {names}");
-        let nodes: Vec<&str> = self.nodes.iter().map(NodeName::as_str).collect();
-        let verb = if nodes.len() == 1 { "is" } else { "are" };
-        let nodes = list_within(&nodes, ", ", NAMES_CHARS_MAX, 0);
+        let verb = if self.nodes.len() == 1 { "is" } else { "are" };
+        let nodes = list_within(&self.nodes, ", ", NAMES_CHARS_MAX, 0);
         match self.change {
             LockspaceChange::Joined => write!(f, "{nodes} joined {spaces}"),
             LockspaceChange::Left => write!(f, "{nodes} left {spaces}"),

@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::{ExecStatus, OcfCode};
 
-use super::{JournalEvent, TAKE_OVER_CLIENT};
+use super::{ClearTrigger, JournalEvent, TAKE_OVER_CLIENT, split_client};
 
 /// The number of characters that a list of resources may take.
 const NAMES_CHARS_MAX: usize = 120;
@@ -13,19 +13,19 @@ const NAMES_CHARS_MAX: usize = 120;
 /// `more` is added to N, for items that the caller has already omitted. A first item that does not
 /// fit is truncated.
 pub fn list_within(
-    items: &[impl AsRef<str>],
+    items: &[impl fmt::Display],
     separator: &str,
     chars_max: usize,
     more: usize,
 ) -> String {
     let mut text = String::new();
     let mut listed = 0;
-    for item in items.iter().map(AsRef::as_ref) {
+    for item in items.iter().map(ToString::to_string) {
         if listed == 0 {
             text.extend(item.chars().take(chars_max));
             text.extend((text.len() < item.len()).then_some('…'));
         } else if text.len().saturating_add(separator.len() + item.len()) <= chars_max {
-            text.extend([separator, item]);
+            text.extend([separator, &item]);
         } else {
             break;
         }
@@ -41,14 +41,13 @@ impl JournalEvent {
     /// Returns the description with each list cut to about `chars_max` characters.
     pub fn brief(&self, chars_max: usize) -> String {
         if let Self::Plan { plan, reasons, actions } = self {
-            let (actions, more) = super::split_unlisted(actions);
             let reasons = list_within(reasons, ", ", chars_max, 0);
             if actions.is_empty() {
                 return format!("plan {plan} because {reasons}: nothing to do");
             }
             format!(
                 "plan {plan} because {reasons}: {}",
-                list_within(actions, ", ", chars_max, more)
+                list_within(&actions.listed, ", ", chars_max, actions.omitted)
             )
         } else if let Self::Changed { user, client, changes, more, .. } = self {
             format!("{}: {}", author(user, client), list_within(changes, "; ", chars_max, *more))
@@ -61,7 +60,7 @@ impl JournalEvent {
 /// Describes who changed the configuration, on which host and with which tool. A change that a
 /// daemon made as a privileged user is attributed to the cluster.
 fn author(user: &str, client: &str) -> String {
-    let (host, tool) = client.split_once('/').unwrap_or((client, ""));
+    let (host, tool) = split_client(client);
     let is_privileged = user.is_empty() || crate::PRIVILEGED_USERS.contains(&user);
     match tool {
         TAKE_OVER_CLIENT if is_privileged => {
@@ -123,6 +122,7 @@ impl fmt::Display for JournalEvent {
                 exit_reason,
                 expected,
                 exec_time_ms,
+                plan: _,
             } => {
                 let action = match (action.as_str(), interval_ms) {
                     ("monitor", 0) => "probe",
@@ -154,18 +154,19 @@ impl fmt::Display for JournalEvent {
             Self::Cleared { resource, node, deleted: true, .. } => {
                 write!(f, "{resource} was deleted; its records on {node} are removed")
             }
-            Self::Cleared { resource, node, by, .. } if by.is_empty() => {
+            Self::Cleared { resource, node, trigger: ClearTrigger::Unknown, .. } => {
                 write!(f, "the failures and records of {resource} on {node} are removed")
             }
-            Self::Cleared { resource, node, by, .. } if by == "plan" => write!(
+            Self::Cleared { resource, node, trigger: ClearTrigger::Plan, .. } => write!(
                 f,
                 "the records of {resource} on {node} have expired or are outdated, and are removed"
             ),
-            Self::Cleared { resource, node, by, .. } => {
+            Self::Cleared { resource, node, trigger, .. } => {
+                let by = if *trigger == ClearTrigger::Cleanup { "cleanup" } else { "refresh" };
                 write!(f, "a {by} removed the failures and records of {resource} on {node}")
             }
             Self::FencingRequested { node, action, user, client } => {
-                let (host, tool) = client.split_once('/').unwrap_or((client, ""));
+                let (host, tool) = split_client(client);
                 match action.as_str() {
                     "confirm" => write!(f, "{user} confirmed that {node} is off")?,
                     "on" => write!(f, "{user} asked to unfence {node}")?,
@@ -183,8 +184,7 @@ impl fmt::Display for JournalEvent {
             }
             Self::MayLeave { node } => write!(f, "{node} has nothing running and may leave"),
             Self::SplitHealed { node, peer, resources } => {
-                let names: Vec<&str> = resources.iter().map(crate::ResourceId::as_str).collect();
-                let names = list_within(&names, ", ", NAMES_CHARS_MAX, 0);
+                let names = list_within(resources, ", ", NAMES_CHARS_MAX, 0);
                 write!(
                     f,
                     "a split has ended: {peer} and {node} both ran {names}; {peer} goes on, and {node} stops"

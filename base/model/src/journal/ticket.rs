@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// A change of a ticket that the journal records. A renewal is none.
+/// A change of a ticket that the journal records. Renewals are not recorded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TicketEvent {
@@ -52,7 +52,7 @@ impl TicketEvent {
                 );
             }
         }?;
-        let (host, tool) = client.split_once('/').unwrap_or((client, ""));
+        let (host, tool) = super::split_client(client);
         write!(f, ", on {host} with {tool}")
     }
 }

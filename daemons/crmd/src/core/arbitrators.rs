@@ -7,6 +7,7 @@
 //! An arbitrator never gets an `Active` record, so no DC can start anything on it. The DC marks it
 //! in the status section, and the scheduler leaves marked nodes out.
 
+use model::journal::Reason;
 use model::{BootId, NodeId};
 
 use super::controller::Controller;
@@ -74,8 +75,8 @@ impl Controller {
                 self.propose_active(now, node, boot, false, out);
             }
             self.planning.discard_pending_plan();
-            let role = if is_arbitrator { "an arbitrator" } else { "no longer an arbitrator" };
-            self.want_plan(now, Urgency::Now, format!("{name} is {role}"));
+            let reason = if is_arbitrator { Reason::Arbitrator } else { Reason::NoArbitrator };
+            self.want_plan(now, Urgency::Now, reason(name));
         }
     }
 

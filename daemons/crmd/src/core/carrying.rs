@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::journal::{CONTINUED, JournalEvent};
+use model::journal::{JournalEvent, Reason};
 use model::{AgentAction, NodeId, ResourceId, base_id};
 use pengine::status::Status;
 
@@ -182,10 +182,11 @@ impl Controller {
             && runner.actions_in(ActionState::Done).any(fences_member)
             && !cycle(transition).is_empty()
         {
-            self.want_plan(now, Urgency::Soon, CONTINUED.to_owned());
+            self.want_plan(now, Urgency::Soon, Reason::Continued);
         }
         if *number == self.planning.last_transition() {
-            self.planning.note_cycle(cycle(transition).into_iter().filter_map(describe).collect());
+            let actions = cycle(transition).into_iter().filter_map(describe);
+            self.planning.note_cycle(actions.collect());
         }
         self.forget_probed(now, out);
     }

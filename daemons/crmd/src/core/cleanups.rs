@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use model::journal::{ClearTrigger, Reason};
 use model::{AgentAction, ExecutorCommand, NodeId, ResourceId, base_id};
 
 use super::controller::Controller;
@@ -29,7 +30,7 @@ impl Controller {
             );
             return;
         }
-        let by = if cleanup.only_failed { "cleanup" } else { "refresh" };
+        let by = if cleanup.only_failed { ClearTrigger::Cleanup } else { ClearTrigger::Refresh };
         let (mut cleared, busy) = (BTreeSet::new(), self.busy(now));
         for (node, resource, failed) in self.cleanup_targets(cleanup) {
             let prefix = format!("fail-count-{resource}#");
@@ -67,9 +68,9 @@ impl Controller {
         }
         if !cleared.is_empty() {
             self.planning.discard_pending_plan();
-            let names: BTreeSet<&str> = cleared.iter().map(|(_, id)| id.as_str()).collect();
-            let names: Vec<&str> = names.into_iter().take(5).collect();
-            self.want_plan(now, Urgency::Soon, format!("{by} of {}", names.join(", ")));
+            let names: BTreeSet<&ResourceId> = cleared.iter().map(|(_, id)| id).collect();
+            let names = names.into_iter().take(5).cloned().collect();
+            self.want_plan(now, Urgency::Soon, by.reason(names));
         }
         if let Some(request) = cleanup.request {
             self.confirm_cleanup(now, request, cleared, out);
@@ -98,7 +99,7 @@ impl Controller {
                 && self.forget_history(now, node, &resource, by, out)
             {
                 self.planning.discard_pending_plan();
-                self.want_plan(now, Urgency::Soon, format!("{by} of {resource}"));
+                self.want_plan(now, Urgency::Soon, by.reason(vec![resource]));
             }
         }
     }
@@ -204,10 +205,10 @@ impl Controller {
         });
         let is_deleted = !runs_in_guest
             && !self.facts().is_last_trace(&resource)
-            && self.forget_history(now, node, &resource, "plan", out);
+            && self.forget_history(now, node, &resource, ClearTrigger::Plan, out);
         if is_deleted && has_new_agent {
             // The new agent may find the resource active, so the start is left to a plan with probes.
-            self.want_plan(now, Urgency::Now, format!("{resource} has another agent"));
+            self.want_plan(now, Urgency::Now, Reason::AgentChanged(resource));
             return StartOutcome::InFlight;
         }
         StartOutcome::Done
@@ -225,7 +226,7 @@ impl Controller {
         now: Now,
         node: NodeId,
         resource: &ResourceId,
-        by: &'static str,
+        by: ClearTrigger,
         out: &mut Vec<Effect>,
     ) -> bool {
         let has_lock = self.cluster().resource_history(node, resource).is_some_and(is_locked);

@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::{CONFIGURATION_CHANGED, JournalEntry, JournalEvent};
+use model::journal::{JournalEntry, JournalEvent, Reason};
 use model::{Authority, ExecutorCommand, ExecutorReport, Member, Monotonic, NodeId, NodeName};
 
 use super::attributes::{Changed, SetAttribute};
@@ -198,7 +198,7 @@ impl Controller {
             }
             Event::Cleanup(cleanup) => self.cleanup(now, &cleanup, out),
             Event::Fail { node, resource } => self.inject_failure(now, node, &resource, out),
-            Event::Replan { reason } => self.want_plan(now, Urgency::Soon, reason),
+            Event::Replan { reason } => self.want_plan(now, Urgency::Soon, reason.into()),
             Event::Tick => self.ask_again_for_status(now, out),
         }
         if changes_remotes {
@@ -299,7 +299,8 @@ impl Controller {
             list.push(Waiting::PlanFailed { reason: reason.to_owned() });
         }
         if !self.planning.cycle().is_empty() {
-            list.push(Waiting::Circle { actions: self.planning.cycle().to_vec() });
+            let actions = self.planning.cycle().iter().map(ToString::to_string).collect();
+            list.push(Waiting::Circle { actions });
         }
         if let Some(until) = self.first_plan_at()
             && until > now.monotonic
@@ -498,7 +499,7 @@ impl Controller {
         if !self.attributes.note(changed.clone()) || !self.decides() {
             return;
         }
-        let reason = attribute_reason(&changed, &self.name(changed.node));
+        let reason = attribute_reason(&changed, self.name(changed.node));
         let Changed { node, set, name, value } = changed;
         let stays = name == SHUTDOWN && value.is_none();
         let matters = self.config.options().attributes.affects_plan(&name);
@@ -525,7 +526,7 @@ impl Controller {
             if self.config.options().maintenance && !was_in_maintenance {
                 self.planning.discard_pending_plan();
             }
-            self.want_plan(now, Urgency::Soon, CONFIGURATION_CHANGED.to_owned());
+            self.want_plan(now, Urgency::Soon, Reason::ConfigurationChanged);
         }
     }
 
@@ -610,12 +611,12 @@ impl Controller {
 }
 
 /// Describes the change of a node attribute, as the reason for a scheduler run.
-fn attribute_reason(changed: &Changed, node: &NodeName) -> String {
+fn attribute_reason(changed: &Changed, node: NodeName) -> Reason {
     let counted =
         ["fail-count-", "last-failure-"].iter().find_map(|p| changed.name.strip_prefix(p));
     match (counted.and_then(|name| name.split('#').next()), &changed.value) {
-        (Some(resource), Some(_)) => format!("{resource} failed on {node}"),
-        (Some(_), None) => format!("failures on {node} are forgotten"),
-        (None, _) => format!("attribute {} of {node} changed", changed.name),
+        (Some(resource), Some(_)) => Reason::FailureCounted(resource.into(), node),
+        (Some(_), None) => Reason::NodeFailuresCleared(node),
+        (None, _) => Reason::AttributeChanged(changed.name.clone(), node),
     }
 }

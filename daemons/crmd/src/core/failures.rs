@@ -1,7 +1,7 @@
 //! Counts and clears operation failures.
 
 use cib::Element;
-use model::journal::JournalEvent;
+use model::journal::{ClearTrigger, JournalEvent, Reason};
 use model::{
     AgentAction, BootId, ExecutorCommand, NodeId, OcfCode, OpRecord, OperationName, ResourceId,
 };
@@ -134,9 +134,9 @@ impl Controller {
         self.forget_last_failure(node, &resource, out);
         if self.remotes.id(resource.as_str()).is_some() {
             // A plan that clears a connection's failure does not always start it again.
-            self.want_plan(now, Urgency::Soon, format!("failures of {resource} are forgotten"));
+            self.want_plan(now, Urgency::Soon, Reason::FailuresCleared(resource.clone()));
         }
-        self.journal_cleared(now, node, resource, "plan", out);
+        self.journal_cleared(now, node, resource, ClearTrigger::Plan, out);
         StartOutcome::Done
     }
 
@@ -206,7 +206,7 @@ impl Controller {
             self.cluster().histories_on(node).filter(|one| is_locked(one)).filter_map(Element::id);
         for resource in locked.map(ResourceId::from).collect::<Vec<_>>() {
             self.emit(StatusChange::ForgetResource { node, resource }, out);
-            self.want_plan(now, Urgency::Now, format!("{} is confirmed off", self.name(node)));
+            self.want_plan(now, Urgency::Now, Reason::Fenced(self.name(node)));
         }
     }
 
@@ -215,7 +215,7 @@ impl Controller {
         now: Now,
         node: NodeId,
         resource: ResourceId,
-        by: &str,
+        trigger: ClearTrigger,
         out: &mut Vec<Effect>,
     ) {
         let id = model::base_id(resource.as_str());
@@ -223,8 +223,8 @@ impl Controller {
             !cib::resources::primitives(config).into_iter().any(|one| one.id() == Some(id))
                 && !pengine::all_history_ids(config).iter().any(|other| other == id)
         });
-        let (node, by) = (self.name(node), by.to_owned());
-        Self::journal(now, JournalEvent::Cleared { resource, node, by, deleted }, out);
+        let node = self.name(node);
+        Self::journal(now, JournalEvent::Cleared { resource, node, trigger, deleted }, out);
     }
 
     /// Injects a failure of a resource at a user's request (`crm_resource --fail`).

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use model::{BootId, Member, NodeId, Safeguard};
 
 use super::controller::Controller;
@@ -330,9 +330,8 @@ impl Controller {
     fn plan_for_later_boot(&mut self, now: Now, node: NodeId, ends_boot: bool) {
         let under_way = self.fencings.end(node, ends_boot);
         self.fail_action(under_way.and_then(|under_way| under_way.action));
-        let done = if ends_boot { "was confirmed off" } else { "was unfenced" };
-        let reason = format!("{} {done}, but is in a later boot", self.name(node));
-        self.want_plan(now, Urgency::Now, reason);
+        let reason = if ends_boot { Reason::FencedEarlier } else { Reason::UnfencedEarlier };
+        self.want_plan(now, Urgency::Now, reason(self.name(node)));
     }
 
     /// Handles the commit of a `Fenced` record. It releases no start if its proof is void by now.
@@ -384,7 +383,7 @@ impl Controller {
         self.transitions.note_fenced(node);
         self.release_shutdown_locks(now, node, out);
         if !self.confirm_fencing(node, true) {
-            self.want_plan(now, Urgency::Now, format!("{name} is confirmed off"));
+            self.want_plan(now, Urgency::Now, Reason::Fenced(name));
         }
     }
 
@@ -422,10 +421,10 @@ impl Controller {
             .copied()
             .find(|node| !has_joined(node));
         if let Some(node) = changed.filter(|_| self.decides()) {
-            let state =
-                if former.contains(&node) { "is known to run nothing" } else { "may be running" };
+            let reason =
+                if former.contains(&node) { Reason::RunsNothing } else { Reason::MayBeRunning };
             self.planning.discard_pending_plan();
-            self.want_plan(now, Urgency::Now, format!("{} {state}", self.name(node)));
+            self.want_plan(now, Urgency::Now, reason(self.name(node)));
         }
     }
 
@@ -437,7 +436,7 @@ impl Controller {
         {
             let (name, presence) = (self.name(node), Presence::Lost);
             self.planning.discard_pending_plan();
-            self.want_plan(now, Urgency::Now, format!("{name} may be running"));
+            self.want_plan(now, Urgency::Now, Reason::MayBeRunning(name.clone()));
             self.emit(StatusChange::Node { node, name, presence }, out);
         }
     }
@@ -448,7 +447,7 @@ impl Controller {
         let was_cut_off = member.is_some_and(MemberState::forget_fencing);
         let Some(under_way) = self.fencings.get_mut(node, boot, false) else {
             if was_cut_off {
-                self.want_plan(now, Urgency::Now, format!("{} is unfenced", self.name(node)));
+                self.want_plan(now, Urgency::Now, Reason::Unfenced(self.name(node)));
             }
             return;
         };
@@ -461,7 +460,7 @@ impl Controller {
         }
         self.fencings.forget_failures(node);
         if !self.confirm_fencing(node, false) {
-            self.want_plan(now, Urgency::Soon, format!("{} is unfenced", self.name(node)));
+            self.want_plan(now, Urgency::Soon, Reason::Unfenced(self.name(node)));
         }
     }
 
@@ -524,7 +523,7 @@ impl Controller {
     /// Requests a scheduler run when the retry delay of a failed fencing has expired.
     pub(super) fn retry_fencing(&mut self, now: Now) {
         for node in self.fencings.take_due(now.monotonic) {
-            let reason = format!("the fencing of {} is tried again", self.name(node));
+            let reason = Reason::FencingRetried(self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
     }

@@ -12,7 +12,7 @@
 
 use std::collections::BTreeSet;
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use model::{BootId, NodeId, Safeguard};
 use pengine::status::Status;
 
@@ -35,7 +35,7 @@ impl Controller {
                 self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
             }
         }
-        self.want_plan(now, Urgency::Now, format!("{name} asks to leave"));
+        self.want_plan(now, Urgency::Now, Reason::LeaveAsked(name));
     }
 
     pub(super) fn leave_withdrawn(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
@@ -52,7 +52,7 @@ impl Controller {
         if self.decides() && (was_leaving || self.attributes.get(node, SHUTDOWN).is_some()) {
             self.set_attribute(node, SHUTDOWN, None, out);
             let name = self.name(node);
-            self.want_plan(now, Urgency::Soon, format!("{name} stays"));
+            self.want_plan(now, Urgency::Soon, Reason::LeaveWithdrawn(name));
         }
     }
 
@@ -79,7 +79,7 @@ impl Controller {
     pub(super) fn recall_last_routers(&mut self, now: Now, out: &mut Vec<Effect>) {
         let routers = self.last_routers();
         if self.members.set_has_last_routers(!routers.is_empty()) && routers.is_empty() {
-            self.want_plan(now, Urgency::Now, "no leaving node has to connect any more".to_owned());
+            self.want_plan(now, Urgency::Now, Reason::NoLastRouter);
         }
         for node in routers {
             let clean = self.records.get(node).filter(|one| one.state == RecordState::Clean);
@@ -189,7 +189,7 @@ impl Controller {
         if let Some(node) =
             new.into_iter().find(|node| !self.nodes.view().members.contains_key(node))
         {
-            let reason = format!("{} is lost and has a lockspace", self.name(node));
+            let reason = Reason::LostWithLockspace(self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
     }
@@ -251,7 +251,7 @@ impl Controller {
         if !self.nodes.view().members.contains_key(&node) && !is_deleted {
             self.mark_down(node, out);
             self.show_left_running(node, out);
-            self.want_plan(now, Urgency::Soon, format!("{} left", self.name(node)));
+            self.want_plan(now, Urgency::Soon, Reason::Left(self.name(node)));
         }
     }
 

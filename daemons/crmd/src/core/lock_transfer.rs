@@ -2,6 +2,7 @@
 
 use cib::Element;
 use model::NodeId;
+use model::journal::Reason;
 
 use super::controller::Controller;
 use super::entry::RecordState;
@@ -56,11 +57,7 @@ impl Controller {
                 self.rewrite(out, |section| {
                     status::insert_histories(status::node_state(section, node), locks)
                 });
-                self.want_plan(
-                    now,
-                    Urgency::Now,
-                    format!("resources are locked to {}", self.name(node)),
-                );
+                self.want_plan(now, Urgency::Now, Reason::ResourcesLocked(self.name(node)));
             }
         }
     }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use model::{
     BootId, ExecutorCommand, ExecutorId, Generation, Member, Monotonic, NodeId, NodeName, OpRecord,
     Term, View, WallTime,
@@ -67,14 +67,12 @@ impl Controller {
         }
         self.clear_absent_shutdown_requests(out);
         let reason = match (duty, quorate) {
-            (Duty::Dc, _) => "there is a new DC",
-            (_, true) if self.nodes.cluster_view().members.len() > 1 => {
-                "half of the nodes are lost"
-            }
-            (_, true) => "the other node of this pair is lost",
-            (_, false) => "there is no quorum",
+            (Duty::Dc, _) => Reason::NewDc,
+            (_, true) if self.nodes.cluster_view().members.len() > 1 => Reason::HalfLost,
+            (_, true) => Reason::PeerLost,
+            (_, false) => Reason::NoQuorum,
         };
-        self.want_plan(now, Urgency::Now, reason.to_owned());
+        self.want_plan(now, Urgency::Now, reason);
     }
 
     /// Stops acting as the DC, or as its stand-in in a partition without quorum. Operations that
@@ -290,9 +288,9 @@ impl Controller {
         if orderly {
             self.show_left_running(node, out);
         }
-        let what = if has_left { "left" } else { "is lost" };
+        let reason = if has_left { Reason::Left } else { Reason::Lost };
         // Plan immediately, so that recovery is not delayed.
-        self.want_plan(now, Urgency::Now, format!("{} {what}", member.name));
+        self.want_plan(now, Urgency::Now, reason(member.name.clone()));
     }
 
     /// Stops tracking a node that has left the view, and its operations.
@@ -398,7 +396,7 @@ impl Controller {
         let name = self.name(node);
         self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
         Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
-        self.want_plan(now, Urgency::Now, format!("{name} takes its commands from another DC"));
+        self.want_plan(now, Urgency::Now, Reason::OtherDc(name));
     }
 
     /// Pauses commands to a node whose executor has not yet learned that there is quorum.
@@ -428,7 +426,7 @@ impl Controller {
             self.emit(StatusChange::Node { node, name: name.clone(), presence }, out);
             if !self.is_arbitrator(node) {
                 Self::journal(now, JournalEvent::Silent { node: name.clone() }, out);
-                self.want_plan(now, Urgency::Now, format!("{name} does not answer"));
+                self.want_plan(now, Urgency::Now, Reason::Silent(name));
             }
         }
         self.send_join(node, out);
@@ -547,9 +545,9 @@ impl Controller {
             self.planning.discard_pending_plan();
         }
         if first && node != self.identity.me {
-            self.want_plan(now, Urgency::Soon, format!("{name} joined"));
+            self.want_plan(now, Urgency::Soon, Reason::Joined(name));
         } else if first || has_changed {
-            self.want_plan(now, Urgency::Soon, format!("{name} reported its resources"));
+            self.want_plan(now, Urgency::Soon, Reason::Reported(name));
         }
         self.continue_reunion(now, node, out);
     }
@@ -674,7 +672,7 @@ impl Controller {
                 RecordState::Fenced => self.fencing_recorded(now, &record, out),
                 RecordState::Condemned => {
                     let name = self.name(record.node);
-                    self.want_plan(now, Urgency::Now, format!("{name} must be fenced"));
+                    self.want_plan(now, Urgency::Now, Reason::Condemned(name));
                 }
             }
         }
@@ -687,7 +685,7 @@ impl Controller {
             .collect();
         for node in forgotten {
             self.emit(StatusChange::ForgetNode { node }, out);
-            self.want_plan(now, Urgency::Soon, format!("{} was removed", self.name(node)));
+            self.want_plan(now, Urgency::Soon, Reason::Removed(self.name(node)));
         }
     }
 
@@ -751,7 +749,7 @@ impl Controller {
         for node in removed {
             let name = self.name(node);
             self.emit(StatusChange::ForgetNode { node }, out);
-            self.want_plan(now, Urgency::Soon, format!("{name} was removed"));
+            self.want_plan(now, Urgency::Soon, Reason::Removed(name));
         }
     }
 

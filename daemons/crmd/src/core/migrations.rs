@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::{ClearTrigger, Reason};
 use model::{AgentAction, NodeId, ResourceId, base_id};
 
 use super::controller::Controller;
@@ -80,7 +81,7 @@ impl Controller {
         resource: &ResourceId,
     ) -> Option<NodeId> {
         let target = self.absent_target(source, resource)?;
-        self.postponed_cleanups.postpone(target, resource.clone(), "plan");
+        self.postponed_cleanups.postpone(target, resource.clone(), ClearTrigger::Plan);
         Some(target)
     }
 
@@ -246,7 +247,7 @@ impl Controller {
             histories.filter_map(|all| Some((*source, ResourceId::from(all.id()?))))
         });
         for (source, resource) in abandoned.collect::<Vec<_>>() {
-            self.forget_history(now, source, &resource, "plan", out);
+            self.forget_history(now, source, &resource, ClearTrigger::Plan, out);
         }
     }
 
@@ -307,16 +308,12 @@ impl Controller {
             && self.migrations.note_loss(source)
             && !self.migratable().is_empty()
         {
-            self.want_plan(
-                now,
-                Urgency::Now,
-                format!("the operations of {} are unknown", self.name(source)),
-            );
+            self.want_plan(now, Urgency::Now, Reason::OperationsUnknown(self.name(source)));
         }
         // A probe that has waited for the fencing of a target must precede the start.
         let names_target = |(node, id): (NodeId, &ResourceId)| self.departure(node, id).is_some();
         if self.migrations.unverified().any(names_target) {
-            self.want_plan(now, Urgency::Now, format!("{} is gone", self.name(source)));
+            self.want_plan(now, Urgency::Now, Reason::SourceGone(self.name(source)));
         }
         self.fail_known_targets(now, source, out);
     }
@@ -334,8 +331,7 @@ impl Controller {
             {
                 continue;
             }
-            let reason =
-                format!("{} was lost during the migration of {resource}", self.name(source));
+            let reason = Reason::SourceLost(self.name(source), resource.clone());
             self.fail_on_target(now, target, &resource, reason, out);
         }
     }
@@ -370,7 +366,7 @@ impl Controller {
                 && self.members.is_responsive(target)
                 && !self.cluster().is_cut_off(target)
             {
-                let reason = format!("the migration of {resource} cannot be completed");
+                let reason = Reason::MigrationIncomplete(resource.clone());
                 self.fail_on_target(now, target, resource, reason, out);
             }
         }
@@ -393,17 +389,17 @@ impl Controller {
         now: Now,
         target: NodeId,
         resource: &ResourceId,
-        reason: String,
+        reason: Reason,
         out: &mut Vec<Effect>,
     ) {
         let Some(mut record) = self.cluster().reported_failure(now, target, resource) else {
             // An absent target may bring an outdated history when it joins, so probe it then.
             if !self.members.is_responsive(target) {
-                self.postponed_cleanups.postpone(target, resource.clone(), "plan");
+                self.postponed_cleanups.postpone(target, resource.clone(), ClearTrigger::Plan);
             }
             return;
         };
-        record.exit_reason.clone_from(&reason);
+        record.exit_reason = reason.to_string();
         // A probe would take a partly received machine for a running one.
         self.postponed_cleanups.cancel(target, resource);
         self.cluster().date_after_history(target, &mut record);

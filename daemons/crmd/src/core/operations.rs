@@ -1,6 +1,7 @@
 //! Sends operations to the executors, withdraws them, and compares them with the executors' reports.
 
 use cib::Element;
+use model::journal::Reason;
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, AgentSpec, ExecStatus, ExecutorCommand, Interval, Monotonic, NodeId, OpRecord,
@@ -479,10 +480,8 @@ impl Controller {
             // Do not resend a cancellation, or an operation that no transition is waiting for. Run
             // the scheduler again on the reported history instead.
             self.transitions.skip(under_way.action);
-            let (action, resource) = (&key.operation.action, &key.resource);
-            let what = if key.is_cancellation { "the end of " } else { "" };
-            let node = self.name(key.node);
-            let reason = format!("{what}{action} of {resource} on {node} came to nothing");
+            let reason = if key.is_cancellation { Reason::NotCancelled } else { Reason::NotRun };
+            let reason = reason(key.operation.action, key.resource, self.name(key.node));
             self.want_plan(now, Urgency::Soon, reason);
         }
     }

@@ -20,8 +20,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::{CONTINUED, JournalEvent, PlannedAction};
-use model::{AgentAction, Monotonic, NodeId, NodeName, WallTime};
+use model::journal::{ActionList, JournalEvent, PlannedAction, Reason};
+use model::{AgentAction, Monotonic, NodeId, NodeName, ResourceId, WallTime};
 
 use super::controller::Controller;
 use super::entry::NodeRecord;
@@ -41,11 +41,9 @@ const BATCH_DELAY_MS: u64 = 5;
 /// would keep its node in a busy loop.
 const REPEATED_FAILURE_DELAY_MS: u64 = 1_000;
 
-const RECHECK: &str = "it is time to check rules and failure timeouts";
-
 impl Controller {
     /// Schedules a new plan. Unless `urgency` is `Later`, all transitions are aborted.
-    pub(super) fn want_plan(&mut self, now: Now, urgency: Urgency, reason: String) {
+    pub(super) fn want_plan(&mut self, now: Now, urgency: Urgency, reason: Reason) {
         if !self.decides() {
             return;
         }
@@ -91,13 +89,14 @@ impl Controller {
         if let Some(resource) =
             self.transitions.ended_delay(self.occupants(now).map(|one| one.resource))
         {
-            let reason = format!("the operation of {resource} has ended");
+            let reason = Reason::OperationEnded(resource.into());
             self.planning.want(now, now.monotonic, Urgency::Now, reason);
         }
         if self.planning.is_idle()
             && self.transitions.needs_continuation(self.occupants(now).map(|one| one.resource))
         {
-            let reason = if self.transitions.needs_recheck() { RECHECK } else { CONTINUED };
+            let reason =
+                if self.transitions.needs_recheck() { Reason::Recheck } else { Reason::Continued };
             self.planning.want_continuation(now.monotonic, reason);
         }
         if !self.planning.is_due(now.monotonic) {
@@ -250,7 +249,7 @@ impl Controller {
         let terms = Terms::new(plan, self.planning.begin_transition(), asked.relations.clone());
         let facts = self.plan_facts(&graph);
         let actions = describe_actions(self.transitions.begin(terms, graph, &facts));
-        if asked.reasons != [CONTINUED] || !actions.is_empty() {
+        if asked.reasons != [Reason::Continued] || !actions.is_empty() {
             Self::journal(now, JournalEvent::Plan { plan, reasons: asked.reasons, actions }, out);
         }
         self.notify_remotes(now, remotes::Event::UpdateInventories, out);
@@ -302,7 +301,7 @@ impl Controller {
 
 /// Describes a plan's actions for the journal. Actions that change state come first, and probes and
 /// monitors last.
-fn describe_actions(runner: &Runner) -> Vec<String> {
+fn describe_actions(runner: &Runner) -> ActionList {
     let graph = runner.graph();
     let ids = graph.synapses.iter().flat_map(|synapse| &synapse.actions);
     let ids = ids.filter(|id| runner.state(**id) == Some(ActionState::Waiting));
@@ -317,45 +316,26 @@ fn describe_actions(runner: &Runner) -> Vec<String> {
     });
     // Remove duplicates, because a resource can have several monitors.
     let mut known = BTreeSet::new();
-    let mut descriptions: Vec<String> = actions
-        .into_iter()
-        .filter_map(describe)
-        .filter(|text| known.insert(text.clone()))
-        .collect();
-    if descriptions.len() > PlannedAction::LISTED_MAX {
-        let more = descriptions.len() - PlannedAction::LISTED_MAX;
-        descriptions.truncate(PlannedAction::LISTED_MAX);
-        descriptions.push(format!("and {more} more"));
-    }
-    descriptions
+    let described = actions.into_iter().filter_map(describe);
+    ActionList::new(described.filter(|action| known.insert(action.clone())).collect())
 }
 
-/// Returns a human-readable description of an action, or `None` for a pseudo-action.
-pub(super) fn describe(action: &GraphAction) -> Option<String> {
-    let node = action.node.as_deref().unwrap_or("?");
-    match (action.kind, &action.resource) {
-        (ActionKind::Pseudo, _) => None,
-        (ActionKind::Resource | ActionKind::Cluster, Some(resource)) => {
-            let name = resource.long_id.as_ref().unwrap_or(&resource.id);
-            let what = match (&action.task, action.interval_ms()) {
-                (Task::Agent(AgentAction::Monitor), 0) => "probe",
-                (Task::Cancel, _) => "cancel monitor",
-                (Task::ClearFailCount, _) => "clear fail count",
-                (task, _) => task.name(),
-            };
-            Some(format!("{what} {name} on {node}"))
-        }
-        (ActionKind::Resource | ActionKind::Cluster, None) => {
-            let what = match &action.task {
-                Task::Fence => "fence",
-                Task::Shutdown => "shut down",
-                Task::Agent(_)
-                | Task::Cancel
-                | Task::Delete
-                | Task::DeleteHistory
-                | Task::ClearFailCount => action.task.name(),
-            };
-            Some(format!("{what} {node}"))
-        }
+/// Converts an action of the graph for the journal. Returns `None` for a pseudo-action.
+pub(super) fn describe(action: &GraphAction) -> Option<PlannedAction> {
+    if action.kind == ActionKind::Pseudo {
+        return None;
     }
+    let node = NodeName::from(action.node.as_deref().unwrap_or("?"));
+    let resource = action.resource.as_ref().map(|one| one.long_id.as_ref().unwrap_or(&one.id));
+    Some(match (&action.task, resource.map(|id| ResourceId::from(id.as_str()))) {
+        (Task::Fence, None) => PlannedAction::Fence(node),
+        (Task::Shutdown, None) => PlannedAction::ShutDown(node),
+        (task, None) => PlannedAction::Unknown(format!("{} {node}", task.name())),
+        (Task::Agent(AgentAction::Monitor), Some(id)) if action.interval_ms() == 0 => {
+            PlannedAction::Probe(id, node)
+        }
+        (Task::Cancel, Some(id)) => PlannedAction::CancelMonitor(id, node),
+        (Task::ClearFailCount, Some(id)) => PlannedAction::ClearFailCount(id, node),
+        (task, Some(id)) => PlannedAction::Run(task.name().into(), id, node),
+    })
 }

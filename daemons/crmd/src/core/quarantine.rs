@@ -20,6 +20,7 @@
 
 use std::collections::BTreeSet;
 
+use model::journal::{ClearTrigger, Reason};
 use model::{ExecutorCommand, NodeId, ResourceId};
 
 use super::controller::Controller;
@@ -178,7 +179,7 @@ impl Controller {
             && !self.cluster().is_quarantined(node)
             && self.doubt_access(now, node, out);
         if is_doubted {
-            let reason = format!("{} may have been cut off", self.name(node));
+            let reason = Reason::MayBeCutOff(self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
         is_doubted
@@ -213,7 +214,7 @@ impl Controller {
         for node in over.collect::<Vec<_>>() {
             self.quarantines.remove(node);
             self.admit(now, node, out);
-            self.want_plan(now, Urgency::Now, format!("{} may be unfenced", self.name(node)));
+            self.want_plan(now, Urgency::Now, Reason::MayBeUnfenced(self.name(node)));
         }
         let joined = self.members.all().filter(|(_, member)| member.has_joined());
         let cluster = self.cluster();
@@ -242,11 +243,7 @@ impl Controller {
                     keeps_authority: true,
                     only: None,
                 });
-                self.want_plan(
-                    now,
-                    Urgency::Now,
-                    format!("{name} was fenced and still runs resources"),
-                );
+                self.want_plan(now, Urgency::Now, Reason::FencedButActive(name));
             }
             (None | Some(Stage::Stopping), false) => {
                 self.quarantines.set(node, Stage::Probing { unknown: None });
@@ -256,23 +253,15 @@ impl Controller {
                 // A migration leaves no history on its target before the second half.
                 for resource in self.migratable().into_iter().map(ResourceId::from) {
                     if self.cluster().resource_history(node, &resource).is_some() {
-                        self.forget_history(now, node, &resource, "plan", out);
+                        self.forget_history(now, node, &resource, ClearTrigger::Plan, out);
                     }
                 }
-                self.want_plan(
-                    now,
-                    Urgency::Now,
-                    format!("{name} is probed before it is unfenced"),
-                );
+                self.want_plan(now, Urgency::Now, Reason::ProbedBeforeUnfencing(name));
             }
             (Some(Stage::Probing { .. }), false) if self.lock_holders.contains(node) => {}
             (Some(Stage::Probing { unknown: None }), false) => {
                 if self.is_idle() && self.planning.failure().is_none() {
-                    self.want_plan(
-                        now,
-                        Urgency::Soon,
-                        format!("{name} is probed before it is unfenced"),
-                    );
+                    self.want_plan(now, Urgency::Soon, Reason::ProbedBeforeUnfencing(name));
                 }
             }
             (Some(Stage::Probing { unknown: Some(unknown) }), false) => {

@@ -1,6 +1,7 @@
 //! Passes events to [`super::remotes`], carries out its requests, and answers the node daemon's
 //! questions about remote nodes.
 
+use model::journal::{ClearTrigger, Reason};
 use model::remote::WatchdogCommand;
 use model::{BootId, NodeId, NodeName};
 
@@ -149,7 +150,7 @@ impl Controller {
                     self.forget_last_failure(member, &connection, out)
                 }
                 Request::ForgetHistory { member, connection, replan } => {
-                    if self.forget_history(now, member, &connection, "plan", out)
+                    if self.forget_history(now, member, &connection, ClearTrigger::Plan, out)
                         && let Some(reason) = replan
                     {
                         self.planning.discard_pending_plan();
@@ -225,7 +226,7 @@ impl Controller {
     /// Handles [`Event::DoubtedNodeEnded`](crate::core::Event::DoubtedNodeEnded).
     pub(super) fn doubted_node_ended(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         if self.doubt_remotes(now, true, out) {
-            let reason = format!("{} may have used remote nodes", self.name(node));
+            let reason = Reason::MayHaveUsedRemotes(self.name(node));
             self.want_plan(now, Urgency::Now, reason);
         }
     }

@@ -1,6 +1,6 @@
 //! Processes executor reports: records results, matches them to the plan and counts failures.
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use model::operation::UNPLANNED_TRANSITION_KEY;
 use model::{
     AgentAction, Authority, ExecStatus, ExecutorCommand, ExecutorReport, NodeId, OcfCode, OpRecord,
@@ -145,8 +145,8 @@ impl Controller {
         // Classify the result before recording it, while the status section still has the previous
         // state.
         let result = self.classify_result(now, node, record);
-        self.record(now, node, record, &result, out);
         let action = under_way.as_ref().and_then(|one| one.action);
+        self.record(now, node, record, &result, self.transitions.plan_of(action), out);
         if record.action == AgentAction::Notify {
             // A failed notification blocks nothing, and needs no plan.
             self.transitions.finish(action, true);
@@ -157,7 +157,7 @@ impl Controller {
         // While a connection's former router is unclean, a plan may start it again. That start ends
         // the monitor, which the plan takes for running.
         if ends_monitor && !self.transitions.will_act_on(base_id(record.resource.as_str())) {
-            self.want_plan(now, Urgency::Soon, format!("{} has no monitor", record.resource));
+            self.want_plan(now, Urgency::Soon, Reason::NoMonitor(record.resource.clone()));
         }
     }
 
@@ -200,11 +200,12 @@ impl Controller {
         node: NodeId,
         record: &OpRecord,
         result: &ResultClass,
+        plan: Option<u64>,
         out: &mut Vec<Effect>,
     ) {
         self.emit_operation(node, record.clone(), out);
         if record.status != ExecStatus::Cancelled {
-            self.journal_operation(now, node, record, !result.is_failure, out);
+            self.journal_operation(now, node, record, !result.is_failure, plan, out);
         }
         if result.is_failure && !result.is_counted {
             self.count_failure(now, node, record, out);
@@ -221,16 +222,16 @@ impl Controller {
         was_tracked: bool,
         is_expected: bool,
     ) {
-        let what = format!("{} of {} on {}", record.action, record.resource, self.name(key.node));
+        let (action, resource) = (record.action.clone(), record.resource.clone());
+        let node = self.name(key.node);
         if result.is_failure {
             // Request a new plan, unless this failure was counted before and no action was waiting
             // for it. The scheduler already knows about such a failure.
             if !result.is_counted || is_expected {
                 let reason = if history::is_probe(record) {
-                    let (found, node) = (OcfCode::from_code(record.rc), self.name(key.node));
-                    format!("a probe of {} on {node} says: {found}", record.resource)
+                    Reason::Probed(resource, node, OcfCode::from_code(record.rc))
                 } else {
-                    format!("{what} failed")
+                    Reason::Failed(action, resource, node)
                 };
                 if result.urgency == Urgency::Later {
                     self.transitions.abort_related(base_id(record.resource.as_str()));
@@ -240,7 +241,7 @@ impl Controller {
             return;
         }
         if result.is_recovery {
-            self.want_plan(now, Urgency::Soon, format!("{what} works again"));
+            self.want_plan(now, Urgency::Soon, Reason::Recovered(action, resource, node));
             return;
         }
         // A demotion replaces the entry that shows the scheduler that a failure was recovered.
@@ -254,7 +255,7 @@ impl Controller {
         } else if !was_tracked && matches!(record.action, AgentAction::Stop | AgentAction::Demote) {
             // Replan, because no plan requested this. The executor has acted on its own, for
             // example because a ticket has expired.
-            self.want_plan(now, Urgency::Soon, format!("{what} was not planned"));
+            self.want_plan(now, Urgency::Soon, Reason::Unplanned(action, resource, node));
         }
     }
 
@@ -274,7 +275,7 @@ impl Controller {
                 && record.last_rc_change + UNPLANNED_STOP_AGE_MAX_MS > now.wall
                 && !self.is_recorded(node, record)
             {
-                self.journal_operation(now, node, record, !record.is_unexpected(), out);
+                self.journal_operation(now, node, record, !record.is_unexpected(), None, out);
             }
         }
     }
@@ -285,6 +286,7 @@ impl Controller {
         node: NodeId,
         record: &OpRecord,
         expected: bool,
+        plan: Option<u64>,
         out: &mut Vec<Effect>,
     ) {
         let what = JournalEvent::Operation {
@@ -298,6 +300,7 @@ impl Controller {
             exit_reason: record.exit_reason.clone(),
             expected,
             exec_time_ms: record.exec_time_ms,
+            plan,
         };
         Self::journal(now, what, out);
     }

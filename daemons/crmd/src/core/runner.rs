@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::journal::Reason;
+
 use super::graph::{ActionId, ActionKind, GraphAction, Synapse, TransitionGraph};
 
 /// The abort priority that blocks all actions except those with infinite priority.
@@ -60,7 +62,7 @@ pub struct Abort {
     /// The minimum priority that an action needs in order to start.
     pub priority: i64,
     /// The reason shown in logs and status output.
-    pub reason: String,
+    pub reason: Reason,
 }
 
 /// The execution state of a transition graph: which actions are waiting, running or finished.
@@ -198,7 +200,7 @@ impl Runner {
 
     /// Aborts the transition, so that actions with a priority below `priority` no longer start.
     /// Returns `false` if the transition was already aborted with at least that priority.
-    pub fn abort(&mut self, priority: i64, reason: impl Into<String>) -> bool {
+    pub fn abort(&mut self, priority: i64, reason: impl Into<Reason>) -> bool {
         if self.abort.as_ref().is_some_and(|abort| abort.priority >= priority) {
             return false;
         }

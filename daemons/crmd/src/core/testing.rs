@@ -390,6 +390,7 @@ pub(crate) fn planned(world: &World) -> Vec<String> {
         .values()
         .filter(|action| action.interval_ms() == 0)
         .filter_map(super::planning::describe)
+        .map(String::from)
         .collect()
 }
 

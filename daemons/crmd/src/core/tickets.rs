@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::Reason;
 use model::ticket::LAST_GRANTED;
 use model::{Monotonic, NodeId, base_id};
 use pengine::relations::constrained_by;
@@ -41,14 +42,14 @@ impl Controller {
         for id in states.filter_map(Element::id).collect::<BTreeSet<_>>() {
             let (old, new) = (state_of(former.as_deref(), id), state_of(tickets.as_deref(), id));
             let change = match (old.is_granted(), new.is_granted()) {
-                (false, true) => "was granted",
-                (true, false) if new.is_expired() => "has expired",
-                (true, false) => "was revoked",
+                (false, true) => Reason::TicketGranted,
+                (true, false) if new.is_expired() => Reason::TicketExpired,
+                (true, false) => Reason::TicketRevoked,
                 _ if old.is_standby() == new.is_standby() => continue,
-                _ if new.is_standby() => "is in standby",
-                _ => "is no longer in standby",
+                _ if new.is_standby() => Reason::TicketInStandby,
+                _ => Reason::TicketActivated,
             };
-            let reason = format!("ticket {id} {change}");
+            let reason = change(id.to_owned());
             // `Urgency::Now` also discards a plan that is being computed with the former state.
             self.want_plan(now, Urgency::Now, reason.clone());
             if old.is_granted() && !new.is_granted() && self.decides() {

@@ -3,6 +3,7 @@
 //! Such a member may still run resources. It is fenced after a deadline, unless nothing was started
 //! in its current boot.
 
+use model::journal::Reason;
 use model::{ExecStatus, NodeId, OcfCode, OpRecord, Safeguard};
 
 use super::controller::Controller;
@@ -24,7 +25,7 @@ impl Controller {
             return;
         }
         self.give_up_on(now, node, out);
-        self.want_plan(now, Urgency::Now, format!("{} does not respond", self.name(node)));
+        self.want_plan(now, Urgency::Now, Reason::Unresponsive(self.name(node)));
     }
 
     /// Returns `true` if the replicated log shows that a member runs no resources. Either the
@@ -53,7 +54,7 @@ impl Controller {
         // would count as a second active copy of a resource that runs elsewhere.
         let Some(operation) = operation.filter(|_| key.runs_once() && !key.is_probe()) else {
             self.drop_operation(key);
-            let reason = format!("{} sent no result for {}", self.name(key.node), key.resource);
+            let reason = Reason::NoResult(self.name(key.node), key.resource.clone());
             return self.want_plan(now, Urgency::Soon, reason);
         };
         let record = OpRecord {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use cib::secrets::{Masking, PrivateParameters};
 use cib::{Element, patch_words};
-use model::journal::{JournalEntry, JournalEvent};
+use model::journal::{JournalEntry, JournalEvent, Linker};
 use model::{NodeId, View, WallTime};
 use serde::{Deserialize, Serialize};
 use status::events::{Departure, Event, Observer};
@@ -19,6 +19,10 @@ const BYTES_MAX: usize = 1 << 20;
 
 /// The time window in which two reports of a node's loss count as the same loss.
 const SAME_LOSS_MS: i64 = 10_000;
+
+/// The maximum number of causes that an event lists. If there are more, it lists none, and readers
+/// derive them from the order of the events.
+const CAUSES_MAX: usize = 100;
 
 /// The maximum number of individual changes listed in a configuration change event.
 const PARTS_MAX: usize = 10;
@@ -100,6 +104,7 @@ pub(super) struct Journal {
     /// The secret parameters of each fence agent. The secret parameters of other agents are listed
     /// in the status section.
     fence_secrets: BTreeMap<String, PrivateParameters>,
+    linker: Linker,
 }
 
 impl Journal {
@@ -126,10 +131,13 @@ impl Journal {
             #[serde(flatten)]
             what: &'a JournalEvent,
             observer: Option<&'a Observer>,
+            #[serde(skip_serializing_if = "Option::is_none")]
+            caused_by: Option<Vec<u64>>,
         }
         let last = self.seen.get(&me).copied().unwrap_or(0);
         let number = u64::try_from(entry.time.0).unwrap_or(0).max(last + 1);
-        let fields = Fields { what: &entry.what, observer };
+        let caused_by = self.linker.link(number, &entry.what).filter(|all| all.len() <= CAUSES_MAX);
+        let fields = Fields { what: &entry.what, observer, caused_by };
         let event = Event::new(me, number, entry.time, &fields, entry.what.to_string());
         self.insert(event.clone());
         event
@@ -173,7 +181,7 @@ impl Journal {
     /// Restores the events saved on disk and places them before the events recorded since startup.
     pub(super) fn restore(&mut self, events: Vec<Event>) {
         let noted = std::mem::take(self);
-        self.fence_secrets = noted.fence_secrets;
+        (self.fence_secrets, self.linker) = (noted.fence_secrets, noted.linker);
         for event in events.into_iter().chain(noted.kept) {
             self.insert(event);
         }
@@ -276,7 +284,7 @@ mod tests {
     fn a_clock_that_goes_back_does_not_repeat_a_number() {
         let mut journal = Journal::default();
         let mut at = |time| {
-            let what = JournalEvent::Aborted { plan: 1, reason: "x".to_owned() };
+            let what = JournalEvent::Aborted { plan: 1, reason: "x".into() };
             journal.note(NodeId(1), None, &JournalEntry { time: WallTime(time), what }).number
         };
         assert_eq!([at(100), at(50), at(200)], [100, 101, 200]);

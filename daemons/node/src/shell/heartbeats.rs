@@ -56,6 +56,7 @@ pub(super) enum GroupInput {
     /// follow cluster events.
     Info {
         kind: &'static str,
+        peer: String,
         text: String,
         is_warning: bool,
     },
@@ -239,7 +240,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
                 PeerChange::Left => return Some(GroupInput::PeerLeft(node)),
             };
             let is_warning = matches!(change, PeerChange::Lost { .. } | PeerChange::Rebooted);
-            GroupInput::Info { kind, text, is_warning }
+            GroupInput::Info { kind, peer: name, text, is_warning }
         }
         Notice::LinkChange { node, link, up } => {
             GroupInput::Link { peer: name(&node), link: link.0, up }

@@ -1,4 +1,12 @@
 //! Filters events, warnings and attributes for users who are restricted by ACLs.
+//!
+//! The typed fields of an event decide who sees it, and its description is rendered from the fields
+//! that remain. Two rules cover everything without a type:
+//!
+//! - Free text, such as an agent's exit reason, is withheld as a whole if it contains a hidden name.
+//! - Events, fields, reasons and actions that this version does not know are withheld.
+
+mod events;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,9 +14,7 @@ use std::sync::Arc;
 use cib::Element;
 use cib::acl::Permissions;
 use cib::secrets::{self, Masking};
-use model::journal::JournalEvent;
-use model::{NodeId, WallTime};
-use serde_json::Value;
+use model::{NodeId, ResourceId, WallTime, base_id};
 use status::events::Event;
 use status::live::LiveInfo;
 use tokio::sync::broadcast::error::RecvError;
@@ -39,6 +45,9 @@ const NAMED: [&str; 11] = [
 /// that feeds it has its own buffer.
 const EVENTS_MAX: usize = 16;
 
+/// The characters that may be part of a name, and may also join a name to other text.
+const SEPARATORS: [char; 3] = ['-', '_', '.'];
+
 /// The names that are visible to and hidden from one user.
 #[derive(Debug, Default)]
 pub(super) struct Visibility {
@@ -46,6 +55,8 @@ pub(super) struct Visibility {
     visible: BTreeSet<String>,
     /// The hidden resources, constraints, alerts, nodes and transient attributes.
     hidden: BTreeSet<String>,
+    /// The other visible names: nodes, tickets and transient attributes.
+    others: BTreeSet<String>,
 }
 
 /// Returns the kind and name of each element that events may mention.
@@ -67,22 +78,35 @@ impl Visibility {
         let (all, seen) = (names(document), names(readable));
         let hidden: BTreeSet<String> =
             all.difference(&seen).map(|(_, name)| (*name).to_owned()).collect();
-        let visible =
-            seen.iter().filter(|(kind, name)| NAMED.contains(kind) && !hidden.contains(*name));
-        Self { visible: visible.map(|(_, name)| (*name).to_owned()).collect(), hidden }
+        let visible = |is_named: bool| {
+            let matching = seen
+                .iter()
+                .filter(|(kind, name)| NAMED.contains(kind) == is_named && !hidden.contains(*name));
+            matching.map(|(_, name)| (*name).to_owned()).collect()
+        };
+        Self { visible: visible(true), others: visible(false), hidden }
     }
 
-    /// Returns `true` if `text` mentions no hidden name.
-    fn allows(&self, text: &str) -> bool {
-        !words(text).any(|word| self.hidden.contains(word))
+    /// Returns `true` unless the node, ticket, attribute or other thing called `name` is hidden.
+    fn sees(&self, name: &str) -> bool {
+        !self.hidden.contains(base_id(name))
     }
 
-    /// Returns `true` if `text` mentions a visible resource.
+    /// Returns `true` if a resource is readable.
     ///
     /// Checking for hidden names is not enough, because an event can mention a new resource before
     /// this node's CIB has it.
-    fn mentions_visible_resource(&self, text: &str) -> bool {
-        words(text).any(|word| self.visible.contains(word))
+    fn sees_resource(&self, id: &ResourceId) -> bool {
+        self.visible.contains(base_id(id.as_str()))
+    }
+
+    /// Returns `true` if free text contains no hidden name, not even as a part of a word such as
+    /// `db_start_0` or `db.pid`. A word that is itself a readable name is not taken apart.
+    fn allows(&self, text: &str) -> bool {
+        let words = text.split(|c: char| !c.is_alphanumeric() && !SEPARATORS.contains(&c));
+        let is_readable = |name: &str| self.visible.contains(name) || self.others.contains(name);
+        let mut unknown = words.filter(|word| !is_readable(word.trim_end_matches('.')));
+        !unknown.any(|word| parts(word).any(|part| self.hidden.contains(part)))
     }
 
     /// Returns `true` if the problem's message and suggested remedy mention no name that ACLs hide.
@@ -102,7 +126,7 @@ impl Visibility {
 
     /// Removes the hidden resources from a wait. Returns `false` if the whole wait is hidden.
     fn filter_wait(&self, wait: &mut status::live::Wait) -> bool {
-        wait.waiting_resources.retain(|resource| self.allows(resource));
+        wait.waiting_resources.retain(|resource| self.sees(resource));
         self.allows_problem(&wait.problem)
     }
 
@@ -116,87 +140,46 @@ impl Visibility {
         info.noted.retain(|text, _| self.allows(text));
         info.since.retain(|text, _| self.allows(text));
         for problem in &mut info.problems {
-            problem.reporters.retain(|node| self.allows(node));
+            problem.reporters.retain(|node| self.sees(node));
         }
-        info.fencings.retain(|fencing| self.allows(&fencing.target));
-        info.done_fencings.retain(|target, _| self.allows(target));
-        info.failed_fencings.retain(|target, _| self.allows(target));
+        info.fencings.retain(|fencing| self.sees(&fencing.target));
+        info.done_fencings.retain(|target, _| self.sees(target));
+        info.failed_fencings.retain(|target, _| self.sees(target));
         for fencing in &mut info.fencings {
-            fencing.devices.retain(|device| self.allows(device));
+            fencing.devices.retain(|device| self.sees(device));
             if !self.allows(&fencing.reason) {
                 fencing.reason.clear();
             }
             fencing.cause.take_if(|cause| !self.allows(cause));
         }
-        info.remote_nodes.retain(|node| self.allows(&node.name));
+        info.remote_nodes.retain(|node| self.sees(&node.name));
         for node in &mut info.remote_nodes {
-            node.router.take_if(|router| !self.allows(router));
+            node.router.take_if(|router| !self.sees(router));
             node.failure.take_if(|reason| !self.allows(reason));
         }
         for lockspace in &mut info.lockspaces {
-            lockspace.members.retain(|member| self.allows(&member.node));
-            lockspace.awaited.retain(|awaited| self.allows(&awaited.node));
+            lockspace.members.retain(|member| self.sees(&member.node));
+            lockspace.awaited.retain(|awaited| self.sees(&awaited.node));
             for awaited in &mut lockspace.awaited {
                 awaited.reason.take_if(|reason| !self.allows(reason));
             }
         }
-        info.lockspaces.retain(|one| self.allows(&one.name) && !one.members.is_empty());
+        info.lockspaces.retain(|one| self.sees(&one.name) && !one.members.is_empty());
         if let Some(fencer) = &mut info.fencer {
-            fencer.self_fencing.retain(|node| self.allows(node));
+            fencer.self_fencing.retain(|node| self.sees(node));
             fencer.distrusted.retain(|entry| {
                 [&entry.device, &entry.node, &entry.reason].iter().all(|text| self.allows(text))
             });
         }
     }
-
-    /// Returns the part of an event that the user may see. Returns `None` for a configuration
-    /// change, because [`Watcher::change`] generates those events.
-    fn filter_event(&self, line: &str) -> Option<String> {
-        let mut event: Value = serde_json::from_str(line).ok()?;
-        match serde_json::from_str(line) {
-            Ok(JournalEvent::Changed { .. }) => return None,
-            Ok(JournalEvent::Plan { plan, mut reasons, mut actions }) => {
-                let is_about_node = |action: &str| !action.contains(" on ");
-                let had_actions = !actions.is_empty();
-                actions.retain(|one| {
-                    self.allows(one) && (is_about_node(one) || self.mentions_visible_resource(one))
-                });
-                if had_actions && actions.is_empty() {
-                    return None;
-                }
-                reasons.retain(|reason| self.allows(reason));
-                if reasons.is_empty() {
-                    reasons.push("of something that the access lists hide".to_owned());
-                }
-                event["reasons"] = reasons.clone().into();
-                event["actions"] = actions.clone().into();
-                event["text"] = JournalEvent::Plan { plan, reasons, actions }.to_string().into();
-            }
-            Ok(JournalEvent::SplitHealed { resources, .. })
-                if !resources.iter().all(|id| self.allows(id.as_str())) =>
-            {
-                return None;
-            }
-            Ok(_) | Err(_) => {}
-        }
-        if event.get("observer").is_some_and(|observer| !self.allows(&observer.to_string())) {
-            event["observer"] = Value::Null;
-        }
-        let resource = event.get("resource").and_then(Value::as_str);
-        let is_visible = self.allows(event.get("text")?.as_str()?)
-            && resource.is_none_or(|resource| self.mentions_visible_resource(resource));
-        is_visible.then(|| event.to_string())
-    }
 }
 
-/// Splits `text` into words. Also yields the resource ID from words such as `db:1` and
-/// `fail-count-db#start_0`.
-fn words(text: &str) -> impl Iterator<Item = &str> {
-    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '-' | '_' | '.');
-    text.split(move |c| !is_part(c)).map(|word| word.trim_end_matches('.')).flat_map(|word| {
-        let prefixes = ["fail-count-", "last-failure-", "master-"];
-        std::iter::once(word)
-            .chain(prefixes.into_iter().find_map(|prefix| word.strip_prefix(prefix)))
+/// Returns each part of `word` that begins and ends at a separator or at an end of the word.
+fn parts(word: &str) -> impl Iterator<Item = &str> {
+    let starts = word.match_indices(SEPARATORS).map(|(at, _)| at + 1);
+    std::iter::once(0).chain(starts).flat_map(move |start| {
+        let ends = word[start..].match_indices(SEPARATORS).map(move |(at, _)| start + at);
+        ends.chain([word.len()]).map(move |end| &word[start..end])
     })
 }
 
@@ -357,7 +340,7 @@ pub(super) fn watch(
 mod tests {
     use super::*;
 
-    const DOCUMENT: &str = r#"<cib><configuration><resources><primitive id="web"/><primitive id="db"/></resources>
+    const DOCUMENT: &str = r#"<cib><configuration><resources><primitive id="web"/><primitive id="db"/><primitive id="web-db"/></resources>
         </configuration><status><node_state id="1" uname="ser1"><nvpair id="a" name="load" value="1"/>
         <nvpair id="b" name="site" value="x"/></node_state></status></cib>"#;
 
@@ -369,35 +352,14 @@ mod tests {
     }
 
     #[test]
-    fn events_lose_hidden_and_unknown_resources() {
+    fn free_text_is_withheld_if_a_part_of_a_word_is_hidden() {
         let [document, readable] = documents();
         let visibility = Visibility::of(&document, &readable);
-        let published = |what: JournalEvent| {
-            visibility
-                .filter_event(&Event::new(NodeId(1), 1, WallTime(1), &what, what.to_string()).line)
-        };
-        let cleared = |id: &str| JournalEvent::Cleared {
-            resource: id.into(),
-            node: "ser1".into(),
-            by: "plan".to_owned(),
-            deleted: false,
-        };
-        assert_eq!(
-            ["web:0", "db:0", "new"].map(|id| published(cleared(id)).is_some()),
-            [true, false, false]
-        );
-        let reasons = ["attribute fail-count-db#start_0 of ser1 changed", "ser2 is lost"]
-            .map(str::to_owned)
-            .into();
-        let actions = ["fence ser2", "stop db on ser1", "probe new on ser1", "start web on ser1"];
-        let line = published(JournalEvent::Plan {
-            plan: 1,
-            reasons,
-            actions: actions.map(str::to_owned).into(),
-        })
-        .unwrap();
-        assert!(line.contains("because ser2 is lost: fence ser2, start web on ser1\""), "{line}");
-        assert!(!line.contains("db") && !line.contains("new"), "{line}");
+        for text in ["db", "see db.", "db:1 failed", "db_start_0", "/run/db.pid", "fail-count-db#x"]
+        {
+            assert!(!visibility.allows(text), "{text}");
+        }
+        assert!(visibility.allows("mariadb, db2 and web-db.") && visibility.allows(""));
     }
 
     #[test]

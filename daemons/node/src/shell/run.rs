@@ -293,9 +293,10 @@ impl Daemon {
             GroupInput::EvenSplit(rule) => self.step(Input::EvenSplit(rule)),
             GroupInput::AskDevice(question) => self.io.network.ask_device(question),
             GroupInput::PeerLeft(node) => {
-                let text = format!("{} has left", self.core.name_of(node));
+                let name = self.core.name_of(node);
+                let text = format!("{name} has left");
                 tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
-                self.emit_event("left", &text);
+                self.emit_event("left", &[&name], &text);
                 self.step(Input::PeerLeft(node));
             }
             GroupInput::Listen { ms } => self.step(Input::Listen { ms }),
@@ -304,13 +305,13 @@ impl Daemon {
             GroupInput::Warning(warning) => {
                 self.step(Input::Incident(Incident::Membership(warning)))
             }
-            GroupInput::Info { kind, text, is_warning } => {
+            GroupInput::Info { kind, peer, text, is_warning } => {
                 if is_warning {
                     tracing::warn!(target: exec::log::MEMBERSHIP, "{text}");
                 } else {
                     tracing::info!(target: exec::log::MEMBERSHIP, "{text}");
                 }
-                self.emit_event(kind, &text);
+                self.emit_event(kind, &[&peer], &text);
             }
             GroupInput::Link { peer, link, up } => {
                 if up {
@@ -338,15 +339,16 @@ impl Daemon {
         let quorum = if view.quorate { "quorate" } else { "without quorum" };
         self.emit_event(
             "view",
+            &members,
             &format!("view {}: {} ({quorum})", view.number, members.join(", ")),
         );
     }
 
-    /// Sends a membership event to the tools that are subscribed to events. Controller events use a
-    /// different format.
-    fn emit_event(&mut self, kind: &str, text: &str) {
+    /// Sends a membership event to the tools that are subscribed to events. The journal does not
+    /// store it. `nodes` must list all nodes that `text` names, because access lists apply to them.
+    fn emit_event(&mut self, kind: &str, nodes: &[&str], text: &str) {
         let now = self.clock.now().wall.0;
-        let line = serde_json::json!({ "time": now, "kind": kind, "text": text });
+        let line = serde_json::json!({ "time": now, "kind": kind, "nodes": nodes, "text": text });
         self.io.publisher.queue_event(line.to_string());
     }
 

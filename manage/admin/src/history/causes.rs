@@ -1,14 +1,14 @@
 //! Finds the cause of each resource operation in the event history.
 //!
-//! The triggers of a plan are the events that its DC recorded since the previous plan. An action
-//! keeps its cause when the next plan repeats it.
+//! An operation refers to its plan, and a plan to the events that triggered it. An action keeps its
+//! cause when the next plan repeats it.
 
 use std::collections::BTreeMap;
 
-use model::base_id;
-use model::journal::{CONFIGURATION_CHANGED, CONTINUED, JournalEvent, PlannedAction, list_within};
+use model::journal::{ActionList, JournalEvent, Linker, PlannedAction, Reason, list_within};
+use model::{AgentAction, NodeName, base_id};
 
-use super::entry::{Cause, Entry};
+use super::entry::{Cause, Entry, EventId};
 use super::scope::Scope;
 
 /// The maximum length, in characters, of the list of changes or plan reasons that is quoted as the
@@ -16,7 +16,7 @@ use super::scope::Scope;
 const CAUSE_CHARS_MAX: usize = 100;
 
 /// An action of a plan, as its name, its resource without an instance number, and its node.
-type ActionKey = (String, String, String);
+type ActionKey = (AgentAction, String, NodeName);
 
 /// The state for tracing the operations of one DC back to the events that triggered its plans. Each
 /// `usize` is an index into the list of history entries.
@@ -24,10 +24,11 @@ type ActionKey = (String, String, String);
 struct Plans<'a> {
     /// The requested resources and their dependencies, if they are known.
     scope: Option<&'a Scope>,
-    /// The events since the last plan that may trigger the next one.
-    triggers: Vec<usize>,
-    /// The last plan and its triggers.
-    last: Option<(usize, Vec<usize>)>,
+    /// The source of the links for events that do not store them.
+    linker: Linker,
+    /// The triggers of each plan.
+    triggers: BTreeMap<usize, Vec<usize>>,
+    last: Option<usize>,
     /// The plans whose unfinished actions the next plan may repeat.
     unfinished: Vec<usize>,
     /// The triggers of the plans that have left actions to a later one.
@@ -39,62 +40,60 @@ struct Plans<'a> {
 
 /// Sets the cause of each operation in `entries`.
 ///
-/// The event of a long plan lists only some of its actions. If `is_contiguous` is `true`, meaning
-/// that no events were left out, an unlisted operation is attributed to the last such plan.
+/// The event of a long plan lists only some of its actions, and released versions do not link an
+/// operation to its plan. If `is_contiguous` is `true`, meaning that no events were left out, an
+/// unlisted operation without a link is attributed to the last plan if that plan is long.
 pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool, scope: Option<&Scope>) {
     // Process the entries by event number instead of by time, because a DC numbers its events in
     // the order in which it acts.
-    let mut order: Vec<usize> = (0..entries.len()).collect();
-    order.sort_by_key(|at| entries[*at].id);
+    let indexes: BTreeMap<EventId, usize> = entries.iter().map(|one| one.id).zip(0..).collect();
     let mut by_dc: BTreeMap<u32, Plans<'_>> = BTreeMap::new();
-    for at in order {
-        let plans =
-            by_dc.entry(entries[at].id.by).or_insert_with(|| Plans { scope, ..Plans::default() });
-        match &entries[at].event {
-            Some(JournalEvent::Plan { reasons, actions, .. }) => {
-                plans.add(entries, at, reasons, actions);
+    for (&EventId { by, number }, &at) in &indexes {
+        let Some(event) = &entries[at].event else { continue };
+        let plans = by_dc.entry(by).or_insert_with(|| Plans { scope, ..Plans::default() });
+        let derived = plans.linker.link(number, event);
+        let links = entries[at].caused_by.as_ref().or(derived.as_ref()).into_iter().flatten();
+        let mut causes = links.filter_map(|&number| indexes.get(&EventId { by, number }).copied());
+        match event {
+            JournalEvent::Plan { reasons, actions, .. } => {
+                let explains =
+                    |at: &usize| !entries[*at].is_detail && clause(&entries[*at]).is_some();
+                let triggers = causes.filter(explains).collect();
+                plans.add(entries, at, triggers, reasons, actions);
             }
-            Some(JournalEvent::Operation { resource, node, action, expected, .. }) => {
-                if !expected && !entries[at].is_detail {
-                    plans.triggers.push(at);
-                }
-                if action != "monitor" {
-                    let resource = base_id(resource.as_str()).to_owned();
-                    let key = (action.clone(), resource, node.to_string());
-                    let listed = plans.open.remove(&key).map(|(_, cause)| cause);
-                    entries[at].cause =
-                        listed.or_else(|| plans.unlisted(entries, &key).filter(|_| is_contiguous));
-                }
+            JournalEvent::Operation { resource, node, action, .. } if action != "monitor" => {
+                let key = action_key(action.as_str().into(), resource.as_str(), node);
+                entries[at].cause = plans.close(entries, &key, causes.next(), is_contiguous);
             }
-            Some(JournalEvent::SplitHealed { node, resources, .. }) => {
+            JournalEvent::SplitHealed { node, resources, .. } => {
                 let cause = cause_from(&entries[at], "it ran on both nodes".to_owned());
                 for resource in resources {
-                    let key = ("stop".to_owned(), resource.to_string(), node.to_string());
+                    let key = action_key(AgentAction::Stop, resource.as_str(), node);
                     plans.open.insert(key, (at, cause.clone()));
                 }
-                plans.triggers.push(at);
-            }
-            // An earlier period without quorum explains nothing that this DC does.
-            Some(JournalEvent::TookOver { quorate: true, .. }) => {
-                plans.triggers.retain(|earlier| {
-                    !matches!(entries[*earlier].event, Some(JournalEvent::TookOver { .. }))
-                })
-            }
-            _ if !entries[at].is_detail && clause(&entries[at]).is_some() => {
-                plans.triggers.push(at)
             }
             _ => {}
         }
     }
 }
 
+fn action_key(action: AgentAction, resource: &str, node: &NodeName) -> ActionKey {
+    (action, base_id(resource).to_owned(), node.clone())
+}
+
 impl Plans<'_> {
-    fn add(&mut self, entries: &[Entry], plan: usize, reasons: &[String], actions: &[String]) {
-        let (previous, mut earlier) = self.last.take().unzip();
-        let mut triggers = std::mem::take(&mut self.triggers);
-        if reasons.iter().any(|reason| reason == CONTINUED) {
-            let new: Vec<_> =
-                earlier.iter().flatten().filter(|at| !self.postponed.contains(at)).collect();
+    fn add(
+        &mut self,
+        entries: &[Entry],
+        plan: usize,
+        mut triggers: Vec<usize>,
+        reasons: &[Reason],
+        actions: &ActionList,
+    ) {
+        let previous = self.last.replace(plan);
+        let earlier = previous.and_then(|at| self.triggers.get(&at)).map_or(&[][..], Vec::as_slice);
+        if reasons.contains(&Reason::Continued) {
+            let new: Vec<_> = earlier.iter().filter(|at| !self.postponed.contains(at)).collect();
             self.postponed.extend(new);
             if reasons.len() == 1 {
                 triggers.splice(..0, self.postponed.iter().copied());
@@ -104,30 +103,40 @@ impl Plans<'_> {
             self.postponed.clear();
         }
         self.unfinished.extend(previous);
-        if triggers.is_empty() && reasons.iter().any(|reason| reason == CONFIGURATION_CHANGED) {
-            // This plan is due to a configuration change, but none was recorded since the previous
-            // plan. The change arrived while that plan was being computed, so take it from that
-            // plan's triggers.
-            triggers = earlier.take().unwrap_or_default();
-            triggers.retain(|at| matches!(entries[*at].event, Some(JournalEvent::Changed { .. })));
+        if triggers.is_empty() && reasons.contains(&Reason::ConfigurationChanged) {
+            // The change arrived while the previous plan was being computed, so it is among the
+            // triggers of that plan.
+            let is_change =
+                |at: &&usize| matches!(entries[**at].event, Some(JournalEvent::Changed { .. }));
+            triggers.extend(earlier.iter().filter(is_change));
         }
-        for action in actions.iter().filter_map(|action| PlannedAction::parse(action)) {
-            let key = (action.name.to_owned(), action.resource.to_owned(), action.node.to_owned());
+        for action in &actions.listed {
+            let PlannedAction::Run(action, resource, node) = action else { continue };
+            let key = action_key(action.clone(), resource.as_str(), node);
             let repeated = self.open.remove(&key).filter(|(by, _)| self.unfinished.contains(by));
             let cause = repeated.map(|(_, cause)| cause);
             let cause = cause.or_else(|| choose(entries, plan, &triggers, &key, self.scope));
             self.open.extend(cause.map(|cause| (key, (plan, cause))));
         }
-        self.last = Some((plan, triggers));
+        self.triggers.insert(plan, triggers);
     }
 
-    /// Returns the cause of an action that no plan lists. It is attributed to the last plan if that
-    /// plan's list of actions was truncated.
-    fn unlisted(&self, entries: &[Entry], key: &ActionKey) -> Option<Cause> {
-        let (plan, triggers) = self.last.as_ref()?;
-        let Some(JournalEvent::Plan { actions, .. }) = &entries[*plan].event else { return None };
-        let is_cut = actions.len() > PlannedAction::LISTED_MAX;
-        is_cut.then(|| choose(entries, *plan, triggers, key, self.scope)).flatten()
+    /// Returns the cause of an operation that has ended. `linked` is the plan to which it refers.
+    fn close(
+        &mut self,
+        entries: &[Entry],
+        key: &ActionKey,
+        linked: Option<usize>,
+        is_contiguous: bool,
+    ) -> Option<Cause> {
+        // An entry from before the linked plan is of an action that never ran.
+        let is_current = |by: usize| linked.is_none_or(|plan| entries[by].id >= entries[plan].id);
+        if let Some((_, cause)) = self.open.remove(key).filter(|(by, _)| is_current(*by)) {
+            return Some(cause);
+        }
+        let is_cut = |plan: &usize| matches!(&entries[*plan].event, Some(JournalEvent::Plan { actions, .. }) if actions.omitted > 0);
+        let plan = linked.or(self.last.filter(|plan| is_contiguous && is_cut(plan)))?;
+        choose(entries, plan, self.triggers.get(&plan)?, key, self.scope)
     }
 }
 
@@ -140,7 +149,7 @@ fn choose(
     key: &ActionKey,
     scope: Option<&Scope>,
 ) -> Option<Cause> {
-    let (action, resource, node) = key;
+    let (action, resource, node) = (&key.0, &key.1, key.2.as_str());
     let triggers = || triggers.iter().map(|at| &entries[*at]);
     let last = |matches: &dyn Fn(&JournalEvent) -> bool| {
         triggers().rfind(|entry| entry.event.as_ref().is_some_and(matches))
@@ -148,14 +157,16 @@ fn choose(
     let is_about_node = |event: &JournalEvent| match event {
         // Check the subjects of a configuration change instead of its text, because a constraint of
         // an unrelated resource can mention the node too.
-        JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => subjects.contains(node),
+        JournalEvent::Changed { subjects, .. } if !subjects.is_empty() => {
+            subjects.iter().any(|subject| subject == node)
+        }
         event => event.concerns(node),
     };
     let scope = scope.filter(|scope| scope.is_own(resource));
     // Prefer other events to a fencing, which is only a consequence of the real cause, such as a
     // lost node.
     let is_consequence = |entry: &&Entry| matches!(entry.event, Some(JournalEvent::Fenced { .. }));
-    let is_stop = matches!(action.as_str(), "stop" | "demote");
+    let is_stop = matches!(action, AgentAction::Stop | AgentAction::Demote);
     let without_quorum =
         triggers().find(|entry| matches!(entry.event, Some(JournalEvent::TookOver { .. })));
     let candidates = || triggers().filter(|entry| !is_consequence(entry));

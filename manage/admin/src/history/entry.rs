@@ -43,6 +43,8 @@ pub struct Entry {
     pub is_detail: bool,
     pub(super) id: EventId,
     pub(super) observer: Option<Observer>,
+    /// The numbers of the events of the same node that caused this one, if the line has them.
+    pub(super) caused_by: Option<Vec<u64>>,
     /// The stored JSON object.
     line: String,
 }
@@ -86,6 +88,7 @@ struct Header {
     time: i64,
     text: String,
     observer: Option<Observer>,
+    caused_by: Option<Vec<u64>>,
 }
 
 /// The JSON fields of every event. Each kind of event adds fields of its own.
@@ -108,14 +111,13 @@ struct EntryFields {
 impl Entry {
     /// Parses a stored or streamed event. Returns `None` if the line is not an event.
     pub fn parse(line: String) -> Option<Self> {
-        let Header { by, number, time, text, observer } = serde_json::from_str(&line).ok()?;
-        let event: Option<JournalEvent> = serde_json::from_str(&line).ok();
-        // Regenerate the text from the event, so that events of older versions get the current
-        // wording. A warning keeps its stored text.
-        let reworded = event.as_ref().filter(|event| !matches!(event, JournalEvent::Warned { .. }));
+        let Header { by, number, time, text, observer, caused_by } =
+            serde_json::from_str(&line).ok()?;
+        let event = JournalEvent::from_line(&line);
         Some(Self {
             time: Time::from_unix_ms(time),
-            text: reworded.map_or(text, ToString::to_string),
+            // Events of older versions get the current wording.
+            text: event.as_ref().map_or(text, ToString::to_string),
             event,
             cause: None,
             repetition: None,
@@ -123,6 +125,7 @@ impl Entry {
             is_detail: false,
             id: EventId { by, number },
             observer,
+            caused_by,
             line,
         })
     }

@@ -73,6 +73,25 @@ fn an_action_keeps_its_cause_when_the_next_plan_repeats_it() {
 }
 
 #[test]
+fn an_operation_gets_its_cause_from_the_plan_that_it_refers_to() {
+    let linked = |mut event: Value, causes: &[u64]| {
+        event["caused_by"] = json!(causes);
+        event
+    };
+    let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
+    let entries = analyzed(vec![
+        plan("there is a new DC", &["start web on ser1"]),
+        lost("ser2"),
+        lost("ser3"),
+        linked(plan("ser3 is lost", &["start db on ser1", "and 9 more"]), &[3]),
+        change("other: a=1"),
+        linked(plan("the configuration changed", &["stop other on ser1", "and 9 more"]), &[5]),
+        linked(operation("start", "web", "ser1", 0), &[4]),
+    ]);
+    assert_eq!(entries[6].cause.as_ref().unwrap().text, "ser3 was lost");
+}
+
+#[test]
 fn each_side_of_a_split_is_named_and_only_the_absent_node_joins() {
     let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
     let joined = |node: &str| json!({"kind": "joined", "node": node, "boot": "1", "adopted": 0});
@@ -164,7 +183,7 @@ fn a_stored_event_keeps_its_kind_and_its_description() {
         JournalEvent::Cleared {
             resource,
             node: node.clone(),
-            by: "cleanup".into(),
+            trigger: model::journal::ClearTrigger::Cleanup,
             deleted: false,
         },
         JournalEvent::Warned { node, text: "the disk is full".into() },

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use model::{Member, NodeId, NodeName, OpRecord, OperationName, ResourceId, View};
 
 use crate::core::entry::NodeRecord;
@@ -123,9 +123,9 @@ pub(in crate::core) enum Request {
     /// Add an event to the history.
     Journal(JournalEvent),
     /// Make a new plan, for this reason.
-    Plan(Urgency, String),
+    Plan(Urgency, Reason),
     /// Like [`Self::Plan`], but also discard the plan that is being computed.
-    Replan(Urgency, String),
+    Replan(Urgency, Reason),
     /// Ask a node for its history again.
     Rejoin(NodeId),
     /// Forget a node's join and its operations.
@@ -148,7 +148,7 @@ pub(in crate::core) enum Request {
     ForgetFailure { member: NodeId, connection: ResourceId },
     /// Delete the history of a connection on a member. If that is possible now, `replan` is the reason
     /// for a new plan.
-    ForgetHistory { member: NodeId, connection: ResourceId, replan: Option<String> },
+    ForgetHistory { member: NodeId, connection: ResourceId, replan: Option<Reason> },
     /// Delete the fail count of one operation of a connection on a member.
     ClearCounts { member: NodeId, connection: ResourceId, operation: OperationName },
     /// Pass this event to the state machine.

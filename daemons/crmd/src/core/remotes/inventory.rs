@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cib::Element;
+use model::journal::Reason;
 use model::{AgentAction, NodeId, base_id};
 
 use super::facts::Facts;
@@ -193,7 +194,7 @@ impl Facts<'_> {
                 self.remotes.get(record.node).is_some_and(|one| one.absence().is_unclean());
             let may_stop = self.is_guest(record.node) && !self.transitions.is_idle();
             if (is_unclean || may_stop) && self.duty() == Duty::Dc {
-                let reason = format!("{} may run any resource", self.name(record.node));
+                let reason = Reason::MayRunAnything(self.name(record.node));
                 out.push(Request::Plan(Urgency::Now, reason));
             }
             out.push(Request::Propose(NodeRecord { inventory: None, ..record }));

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use cib::Element;
 use cib::move_over::Mark;
+use model::journal::Reason;
 use model::{AgentAction, BootId, ExecStatus, Monotonic, NodeId, OcfCode, OpRecord, ResourceId};
 
 use super::facts::Facts;
@@ -67,7 +68,7 @@ impl Remotes {
         if self.time_absence(node, now.monotonic, missing)
             && let Some(remote) = self.get(node)
         {
-            out.push(Request::Replan(Urgency::Now, format!("{} cannot be reached", remote.name())));
+            out.push(Request::Replan(Urgency::Now, Reason::Unreachable(remote.name().clone())));
         }
     }
 }

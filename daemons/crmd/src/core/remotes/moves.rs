@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::Reason;
 use model::{AgentAction, NodeId, OcfCode, OpRecord, ResourceId};
 
 use super::facts::Facts;
@@ -134,7 +135,7 @@ impl Facts<'_> {
             return;
         }
         for other in former {
-            let replan = Some(format!("{resource} has another router"));
+            let replan = Some(Reason::RouterChanged(resource.clone()));
             out.push(Request::ForgetHistory {
                 member: other,
                 connection: resource.clone(),

@@ -7,6 +7,7 @@
 //! visit a node whose fencing has failed. If one reaches it, the search for a router begins again.
 //! If that search fails, the device gets its next attempt before there is another one.
 
+use model::journal::Reason;
 use model::{AgentAction, NodeId, ResourceId};
 
 use super::facts::Facts;
@@ -39,7 +40,7 @@ impl Remotes {
             out.push(Request::ForgetFailure { member, connection: connection.clone() });
         }
         self.withdraw_fencing(node);
-        out.push(Request::Replan(Urgency::Now, format!("{connection} can be reached again")));
+        out.push(Request::Replan(Urgency::Now, Reason::Reachable(connection)));
     }
 }
 
@@ -68,7 +69,7 @@ impl Facts<'_> {
             && !self.is_moving(remote);
         if has_returned {
             out.push(Request::ForgetFailure { member: router, connection: connection.clone() });
-            out.push(Request::Replan(Urgency::Now, format!("{connection} has returned")));
+            out.push(Request::Replan(Urgency::Now, Reason::Returned(connection.clone())));
         }
     }
 

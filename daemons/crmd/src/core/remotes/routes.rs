@@ -1,5 +1,6 @@
 //! Adds remote nodes to the controller's view and removes them, as the routers report.
 
+use model::journal::Reason;
 use model::{BootId, Incarnation, Member, NodeId};
 
 use super::facts::Facts;
@@ -86,7 +87,7 @@ impl Remotes {
             let reason = Facts::new(cluster, self).link_failure(node, remote);
             out.push(Step::JournalDeparture { node, orderly, reason }.into());
         }
-        out.push(Request::Plan(Urgency::Soon, format!("{name} has no connection")));
+        out.push(Request::Plan(Urgency::Soon, Reason::Disconnected(name)));
     }
 }
 
@@ -213,7 +214,7 @@ impl Facts<'_> {
         for (node, name) in deleted {
             out.push(Request::ClearAttributes(node));
             out.push(Request::Status(StatusChange::ForgetNode { node }));
-            out.push(Request::Plan(Urgency::Soon, format!("{name} was removed")));
+            out.push(Request::Plan(Urgency::Soon, Reason::Removed(name)));
         }
         if !new.is_empty() {
             out.push(Request::AddStates(new));
@@ -255,7 +256,7 @@ impl Facts<'_> {
                     && self.has_mark(node, RemoteMark::Maintenance(true))
                     && self.hides_resources(node)
                 {
-                    let reason = format!("{name} is no longer in maintenance");
+                    let reason = Reason::MaintenanceEnded(name.as_str().into());
                     out.push(Request::Replan(Urgency::Soon, reason));
                 }
             }

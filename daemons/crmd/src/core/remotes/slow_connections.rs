@@ -7,6 +7,7 @@
 use std::collections::BTreeSet;
 
 use model::NodeId;
+use model::journal::Reason;
 
 use super::facts::Facts;
 use super::interface::Request;
@@ -44,7 +45,7 @@ impl Remotes {
             facts.update_reservation(node, out);
         }
         if is_slow {
-            out.push(Request::Plan(Urgency::Now, format!("{} does not connect", facts.name(node))));
+            out.push(Request::Plan(Urgency::Now, Reason::SlowToConnect(facts.name(node))));
         }
     }
 }

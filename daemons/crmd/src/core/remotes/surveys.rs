@@ -25,6 +25,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cib::Element;
+use model::journal::Reason;
 use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard};
 use pengine::UNREACHABLE_FROM_ATTRIBUTE;
 
@@ -52,7 +53,7 @@ impl Remotes {
         if remote.container().is_none() {
             out.push(Request::Stop { router, connection });
         } else if self.note_attempt(node, router) {
-            let reason = format!("{} cannot reach {connection}", cluster.cluster_node_name(router));
+            let reason = Reason::CannotReach(cluster.cluster_node_name(router), connection);
             out.push(Request::Plan(Urgency::Now, reason));
         }
     }
@@ -91,7 +92,7 @@ impl Remotes {
             out.push(Request::Survey(node));
         }
         if let Some(router) = step.replaced {
-            let reason = format!("{} could not reach {name}", cluster.cluster_node_name(router));
+            let reason = Reason::CouldNotReach(cluster.cluster_node_name(router), name);
             out.push(Request::Plan(Urgency::Soon, reason));
         }
     }
@@ -153,8 +154,7 @@ impl Remotes {
         let facts = Facts::new(cluster, self);
         facts.list_cut_off(node, &listed, out);
         for member in before.difference(&listed) {
-            let reason =
-                format!("{} may connect to {} again", facts.name(*member), facts.name(node));
+            let reason = Reason::MayConnect(facts.name(*member), facts.name(node));
             out.push(Request::Plan(Urgency::Soon, reason));
         }
     }

@@ -12,6 +12,7 @@
 use std::collections::BTreeSet;
 
 use cib::Element;
+use model::journal::Reason;
 use model::{AgentAction, NodeId, OcfCode, OpRecord, OperationName, ResourceId};
 
 use super::facts::Facts;
@@ -109,7 +110,7 @@ impl Remotes {
         }
         let connects =
             |one: &Element| one.get("operation").is_some_and(|name| CONNECTING.contains(&name));
-        let reason = format!("{} reaches {connection} again", cluster.cluster_node_name(member));
+        let reason = Reason::Reaches(cluster.cluster_node_name(member), connection.clone());
         if cluster.last_failure(member, &connection).is_some_and(connects) {
             out.push(match is_router {
                 true => Request::ForgetFailure { member, connection },

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use cib::Element;
-use model::journal::CONTINUED;
+use model::journal::{PlannedAction, Reason};
 use model::{Monotonic, WallTime};
 
 use crate::core::interface::Now;
@@ -53,7 +53,7 @@ pub(in crate::core) struct Planning {
     /// The number of consecutive scheduler failures.
     failures: u32,
     /// The actions that could not run in the last plan because of a dependency cycle.
-    cycle: Vec<String>,
+    cycle: Vec<PlannedAction>,
     /// The earliest time of the next continuation. While many operations end one after another, the
     /// scheduler must leave the processor to the agents.
     rests_until: Monotonic,
@@ -82,7 +82,7 @@ struct Wanted {
     due: Monotonic,
     /// The time of the first change that requires this plan.
     first: Monotonic,
-    reasons: Vec<String>,
+    reasons: Vec<Reason>,
     /// `true` if nothing has changed, so that the plan aborts no transition.
     is_continuation: bool,
 }
@@ -95,10 +95,10 @@ pub(in crate::core) struct Asked {
     pub(in crate::core) wall: WallTime,
     at: Monotonic,
     first: Monotonic,
-    pub(in crate::core) reasons: Vec<String>,
-    /// Descriptions of the cluster changes that occurred after the request was sent to the
+    pub(in crate::core) reasons: Vec<Reason>,
+    /// The cluster changes that occurred after the request was sent to the
     /// scheduler.
-    pub(in crate::core) later_changes: Vec<String>,
+    pub(in crate::core) later_changes: Vec<Reason>,
     /// `true` if the cluster has changed since the request in a way that forbids executing the
     /// resulting plan.
     void: bool,
@@ -135,7 +135,7 @@ impl Planning {
         now: Now,
         due: Monotonic,
         urgency: Urgency,
-        reason: String,
+        reason: Reason,
     ) {
         match &mut self.request {
             Request::Idle => {
@@ -189,21 +189,21 @@ impl Planning {
     }
 
     /// Returns the first change that the wanted plan is for. A continuation has none.
-    pub(in crate::core) fn change(&self) -> Option<&str> {
+    pub(in crate::core) fn change(&self) -> Option<&Reason> {
         let Request::Wanted(wanted) = &self.request else { return None };
-        wanted.reasons.first().filter(|_| !wanted.is_continuation).map(String::as_str)
+        wanted.reasons.first().filter(|_| !wanted.is_continuation)
     }
 
     /// Adds to the reasons of the wanted plan that the previous one has left work to it.
     pub(in crate::core) fn note_left_over(&mut self) {
         if let Request::Wanted(wanted) = &mut self.request {
-            add(&mut wanted.reasons, CONTINUED.to_owned());
+            add(&mut wanted.reasons, Reason::Continued);
         }
     }
 
     /// Requests a plan that aborts no transition. No other plan may be pending.
-    pub(in crate::core) fn want_continuation(&mut self, now: Monotonic, reason: &str) {
-        let (due, reasons) = (now.max(self.rests_until), vec![reason.to_owned()]);
+    pub(in crate::core) fn want_continuation(&mut self, now: Monotonic, reason: Reason) {
+        let (due, reasons) = (now.max(self.rests_until), vec![reason]);
         self.request = Request::Wanted(Wanted { due, first: due, reasons, is_continuation: true });
     }
 
@@ -283,12 +283,12 @@ impl Planning {
     }
 
     /// Records the actions of a finished plan that form a dependency cycle.
-    pub(in crate::core) fn note_cycle(&mut self, actions: Vec<String>) {
+    pub(in crate::core) fn note_cycle(&mut self, actions: Vec<PlannedAction>) {
         self.cycle = actions;
     }
 
     /// Returns the actions of the last plan that form a dependency cycle.
-    pub(in crate::core) fn cycle(&self) -> &[String] {
+    pub(in crate::core) fn cycle(&self) -> &[PlannedAction] {
         &self.cycle
     }
 
@@ -343,7 +343,7 @@ impl Planning {
     }
 }
 
-fn add(reasons: &mut Vec<String>, reason: String) {
+fn add(reasons: &mut Vec<Reason>, reason: Reason) {
     if reasons.len() < REASONS_MAX && !reasons.contains(&reason) {
         reasons.push(reason);
     }

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use model::journal::ClearTrigger;
 use model::{NodeId, ResourceId};
 
-/// The histories to delete when they can be probed again, each with the name of the request.
+/// The histories to delete when they can be probed again, each with the origin of the request.
 #[derive(Clone, Debug, Default)]
 pub(in crate::core) struct PostponedCleanups {
-    requests: BTreeMap<(NodeId, ResourceId), &'static str>,
+    requests: BTreeMap<(NodeId, ResourceId), ClearTrigger>,
 }
 
 impl PostponedCleanups {
@@ -28,7 +29,7 @@ impl PostponedCleanups {
         &mut self,
         node: NodeId,
         resource: ResourceId,
-        by: &'static str,
+        by: ClearTrigger,
     ) {
         self.requests.insert((node, resource), by);
     }
@@ -41,7 +42,7 @@ impl PostponedCleanups {
         self.requests.retain(|(node, resource), _| is_valid(*node, resource));
     }
 
-    pub(in crate::core) fn take_all(&mut self) -> BTreeMap<(NodeId, ResourceId), &'static str> {
+    pub(in crate::core) fn take_all(&mut self) -> BTreeMap<(NodeId, ResourceId), ClearTrigger> {
         std::mem::take(&mut self.requests)
     }
 }

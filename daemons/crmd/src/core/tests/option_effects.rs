@@ -257,7 +257,9 @@ fn describe(effect: &Effect) -> Option<String> {
             format!("fence {node} {action} delay={delay_ms}")
         }
         Effect::Journal(entry) => match &entry.what {
-            Plan { reasons, .. } => format!("plan {}", reasons.join(" ")),
+            Plan { reasons, .. } => {
+                format!("plan {}", model::journal::list_within(reasons, " ", usize::MAX, 0))
+            }
             _ => return None,
         },
         _ => return None,

@@ -387,7 +387,7 @@ fn the_journal_says_why() {
         },
         _ => None,
     });
-    assert_eq!(why, Some(vec!["ser2 is lost".to_owned()]));
+    assert_eq!(why, Some(vec![model::journal::Reason::Lost("ser2".into())]));
 }
 
 #[test]

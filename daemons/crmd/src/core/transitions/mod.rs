@@ -24,6 +24,7 @@ mod transition;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::journal::Reason;
 use model::{AgentAction, NodeId, ResourceId, base_id};
 
 pub(super) use busy::{Busy, Occupant, PlanFacts, RemoteNode};
@@ -117,10 +118,10 @@ impl Transitions {
         self.by_number.insert(transition.terms.number, transition);
     }
 
-    pub(super) fn abort(&mut self, reason: &str) {
+    pub(super) fn abort(&mut self, reason: &Reason) {
         self.must_withdraw = true;
         for transition in self.by_number.values_mut() {
-            if transition.runner.abort(ABORT_ALL, reason) {
+            if transition.runner.abort(ABORT_ALL, reason.clone()) {
                 // The change may forbid the stop on the source of a migration.
                 transition.runner.retain_follow_ups(|action| !action.runs(&AgentAction::Stop));
             }
@@ -151,6 +152,11 @@ impl Transitions {
             runner.state(action.id) == Some(ActionState::InFlight)
                 && (runner.aborted().is_none() || runner.is_follow_up(action.id))
         })
+    }
+
+    /// Returns the number of the plan that has an action, while its transition lasts.
+    pub(super) fn plan_of(&self, action: Option<ActionRef>) -> Option<u64> {
+        Some(self.by_number.get(&action?.transition)?.terms.plan)
     }
 
     /// Completes an action. Returns `false` if no transition was waiting for it.
@@ -305,7 +311,7 @@ impl Transitions {
         if let Some((graph, last)) = self.notices.take_due(will_send).zip(self.last.clone()) {
             let mut transition = Transition::new(Terms { number: number(), ..last }, graph);
             // It has only follow-ups, and leaves the other work on its sets to a continuation.
-            transition.runner.abort(ABORT_ALL, "a node is fenced");
+            transition.runner.abort(ABORT_ALL, Reason::FencingNotice);
             self.put_back(transition);
         }
     }
