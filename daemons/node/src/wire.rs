@@ -15,7 +15,7 @@ use crate::core::message::{
 /// The error for a peer message that cannot be decoded, because it is corrupt or from another
 /// version.
 #[derive(Debug, thiserror::Error)]
-#[error("a message of this kind is unknown here: {0}")]
+#[error("unknown kind of message: {0}")]
 pub struct UnknownMessage(String);
 
 pub(crate) fn change_from_wire(change: tools::Change) -> Change {
@@ -266,7 +266,9 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
     use peer::message::Kind;
     let unknown = |e: &dyn std::fmt::Display| UnknownMessage(e.to_string());
     Ok(match kind {
-        Kind::Hello(_) => return Err(UnknownMessage("a hello in the middle of a link".to_owned())),
+        Kind::Hello(_) => {
+            return Err(UnknownMessage("unexpected hello on an established connection".to_owned()));
+        }
         Kind::Raft(bytes) => PeerMessage::Raft(bytes),
         Kind::Command(command) => {
             PeerMessage::Command(lrmd::wire::to_command(command).map_err(|e| unknown(&e))?)
@@ -295,7 +297,7 @@ pub fn message_from_wire(kind: peer::message::Kind) -> Result<PeerMessage, Unkno
                     Some((_, action)) => Ask::Act(action),
                     None => return Err(UnknownMessage("an action".to_owned())),
                 },
-                None => return Err(UnknownMessage("an empty question".to_owned())),
+                None => return Err(UnknownMessage("the request is empty".to_owned())),
             };
             PeerMessage::Ask { id: ask.id, what }
         }

@@ -79,7 +79,7 @@ impl fmt::Display for JournalEvent {
         match self {
             Self::TookOver { dc, quorate: true } => write!(f, "{dc} is DC"),
             Self::TookOver { dc, quorate: false } => {
-                write!(f, "{dc} coordinates a partition without quorum")
+                write!(f, "{dc} leads a partition without quorum")
             }
             Self::Joined { node, boot: _, adopted, router } => {
                 write!(f, "{node} joined")?;
@@ -95,7 +95,8 @@ impl fmt::Display for JournalEvent {
             }
             Self::Silent { node } => write!(
                 f,
-                "{node} has not yet said what it runs; the cluster assumes that its resources still run"
+                "{node} has not yet reported its resources; the cluster assumes that they still \
+                 run"
             ),
             Self::Lost { node, orderly: true, .. } => write!(f, "{node} left"),
             Self::Lost { node, reason: None, .. } => write!(f, "{node} is lost"),
@@ -109,7 +110,10 @@ impl fmt::Display for JournalEvent {
                 write!(f, "plan {plan} ended early: some actions failed or could not start")
             }
             Self::PlanFailed { plan, reason } => {
-                write!(f, "plan {plan} could not be made, nothing is changed: {reason}")
+                write!(
+                    f,
+                    "the scheduler failed to compute plan {plan}, so nothing is changed: {reason}"
+                )
             }
             Self::Operation {
                 resource,
@@ -142,7 +146,7 @@ impl fmt::Display for JournalEvent {
                 }
                 if !expected && *target_rc != 0 {
                     let wanted = OcfCode::from_code(*target_rc).text();
-                    write!(f, "; expected was '{wanted}'")?;
+                    write!(f, "; expected '{wanted}'")?;
                 }
                 Ok(())
             }
@@ -175,7 +179,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, ", on {host} with {tool}")
             }
             Self::FencingFailed { node, reason } => {
-                write!(f, "{node} must be fenced and cannot be: {reason}")
+                write!(f, "{node} must be fenced, but the fencing failed: {reason}")
             }
             Self::Fenced { node, proof } => write!(f, "{node} is confirmed off: {proof}"),
             Self::Warned { node, text } => write!(f, "{node}: {text}"),
@@ -187,7 +191,8 @@ impl fmt::Display for JournalEvent {
                 let names = list_within(resources, ", ", NAMES_CHARS_MAX, 0);
                 write!(
                     f,
-                    "a split has ended: {peer} and {node} both ran {names}; {peer} goes on, and {node} stops"
+                    "a split has ended: {peer} and {node} both ran {names}; {peer} continues, \
+                     and {node} stops"
                 )
             }
             Self::Link { node, peer, link, up } => {

@@ -151,7 +151,7 @@ pub enum GraphError {
     #[error("expected a <transition_graph>, found <{0}>")]
     NotAGraph(String),
     /// A required attribute is missing or invalid.
-    #[error("line {line}: <{element}> has no usable `{attribute}`")]
+    #[error("line {line}: <{element}> has no valid `{attribute}`")]
     Missing { line: u32, element: String, attribute: &'static str },
 }
 

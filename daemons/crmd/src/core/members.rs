@@ -606,8 +606,10 @@ impl Controller {
         {
             let record = NodeRecord::new(node, boot, RecordState::Active);
             let left_running = self.unprobed(node, boot);
-            let doubt =
-                self.facts().has_unknown_boot(node, boot).then_some("it may have used this boot");
+            let doubt = self
+                .facts()
+                .has_unknown_boot(node, boot)
+                .then_some("it may have run resources since it booted");
             let proof = doubt.unwrap_or_default().to_owned();
             self.propose(now, NodeRecord { watchdog, left_running, proof, ..record }, out);
         }

@@ -84,7 +84,7 @@ impl Controller {
             self.transitions.note_recheck();
         }
         if let Some(plan) = self.planning.timed_out(now.monotonic) {
-            self.plan_failed(now, plan, "the scheduler did not answer".to_owned(), out);
+            self.plan_failed(now, plan, "the scheduler did not respond".to_owned(), out);
         }
         if let Some(resource) =
             self.transitions.ended_delay(self.occupants(now).map(|one| one.resource))
@@ -204,7 +204,12 @@ impl Controller {
         let mut graph = match TransitionGraph::from_xml(graph) {
             Ok(graph) => graph,
             Err(error) => {
-                self.plan_failed(now, plan, format!("its graph is unusable: {error}"), out);
+                self.plan_failed(
+                    now,
+                    plan,
+                    format!("the transition graph is invalid: {error}"),
+                    out,
+                );
                 return;
             }
         };

@@ -21,8 +21,8 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
         return Err(Outcome::refused(
             ExitCode::Old,
             format!(
-                "the configuration was changed meanwhile (it is {base} now, this change was made \
-                 from {}); nothing was done, look at it and try again",
+                "the configuration was changed meanwhile (its version is {base}, and this change \
+                 is based on {}); nothing was done, review it and try again",
                 change.base
             ),
         ));
@@ -122,9 +122,8 @@ pub(super) fn request(change: &Change) -> Result<Request, Outcome> {
         Target::Document
     };
     let parse = || {
-        cib::parse(&change.xml).map_err(|error| {
-            Outcome::refused(ExitCode::DataErr, format!("this is not XML: {error}"))
-        })
+        cib::parse(&change.xml)
+            .map_err(|error| Outcome::refused(ExitCode::DataErr, format!("invalid XML: {error}")))
     };
     let optional = || if change.xml.trim().is_empty() { Ok(None) } else { parse().map(Some) };
     Ok(match change.action.as_str() {
@@ -140,7 +139,7 @@ pub(super) fn request(change: &Change) -> Result<Request, Outcome> {
         other => {
             return Err(Outcome::refused(
                 ExitCode::Usage,
-                format!("`{other}` is no change this version knows"),
+                format!("this version does not support the change `{other}`"),
             ));
         }
     })

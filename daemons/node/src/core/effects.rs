@@ -72,18 +72,20 @@ impl NodeCore {
                 let is_half = !self.consensus.is_sole_voter();
                 let how = match licence {
                     raft::Licence::Fenced if is_half => "they are confirmed off",
-                    raft::Licence::Unlicensed if is_half => "nobody made sure that they are off",
-                    raft::Licence::Unlicensed => "nobody made sure that the other node is off",
+                    raft::Licence::Unlicensed if is_half => "they are not confirmed off",
+                    raft::Licence::Unlicensed => "the other node is not confirmed off",
                     raft::Licence::Fenced => "the other node is confirmed off",
                     raft::Licence::Promoted { .. } => {
                         "changes that only the missing nodes have are given up"
                     }
-                    raft::Licence::Wiped => "all others have lost their part of the log",
+                    raft::Licence::Wiped => {
+                        "all other nodes have lost their copy of the replicated log"
+                    }
                 };
                 self.going_alone.succeed(licence);
                 self.clear_all_condemned(now);
                 let what = if is_half { "without the missing nodes" } else { "alone from now on" };
-                self.record_local_warning(now, format!("goes on {what}: {how}"), out);
+                self.record_local_warning(now, format!("continues {what}: {how}"), out);
             }
             raft::Effect::Stopped { reason } => self.stop_log(now, &reason, out),
             raft::Effect::Warn(warning) => self.handle_log_warning(now, &warning, out),
@@ -160,8 +162,8 @@ impl NodeCore {
     ) {
         let why = reason.archive_name();
         if reason == raft::ResetReason::RolledBack {
-            let message = "this node's disk is older than what it had stored before, as after a restore; \
-                           it copies the configuration from the other nodes";
+            let message = "this node's disk has lost data that it had stored, as after a restore from a \
+                 backup; the node copies the configuration from the other nodes";
             self.record_local_warning(now, message.to_owned(), out);
         }
         // Warn only if acknowledged changes are lost. That requires a diverged log in which the
@@ -172,9 +174,11 @@ impl NodeCore {
         {
             let name = self.name_of(winner);
             let message = format!(
-                "the nodes changed the configuration apart from each other, and that of {name} counts; this node's \
-                 is kept in /var/lib/pacemaker/cib as the newest cib-{why}-*.xml; if a .patch file lies beside it, \
-                 'cibadmin --patch --xml-file FILE' applies again what was changed here alone"
+                "the nodes changed the configuration apart from each other, and the \
+                 configuration of {name} is now used. This node's former configuration is the \
+                 newest cib-{why}-*.xml in /var/lib/pacemaker/cib. If a .patch file of the same \
+                 name exists, 'cibadmin --patch --xml-file FILE' reapplies the changes that were \
+                 made here"
             );
             self.warn(now, ProblemKind::ConfigurationDiverged, message, out);
         }
@@ -360,7 +364,7 @@ impl NodeCore {
             Some(Pending::GoAlone) if reason == Rejection::Busy => {}
             Some(Pending::GoAlone) => {
                 let why = format!(
-                    "cannot go on without the other {} yet: {}",
+                    "cannot continue without the other {} yet: {}",
                     if self.consensus.voters().len() > 2 { "nodes" } else { "node" },
                     describe_rejection(&reason)
                 );
@@ -628,12 +632,14 @@ impl NodeCore {
 
 fn describe_rejection(reason: &Rejection) -> String {
     match reason {
-        Rejection::NotLeader { .. } => "this node does not lead the log".to_owned(),
+        Rejection::NotLeader { .. } => {
+            "this node is not the leader of the replicated log".to_owned()
+        }
         Rejection::Unknown => "leadership was lost meanwhile".to_owned(),
-        Rejection::Busy => "too many changes are under way".to_owned(),
-        Rejection::TooLarge => "the change is too large for the log".to_owned(),
+        Rejection::Busy => "too many changes are in progress".to_owned(),
+        Rejection::TooLarge => "the change is too large for the replicated log".to_owned(),
         Rejection::Refused(why) => why.clone(),
-        Rejection::Objection { node, objection: _ } => format!("node {node} is against it"),
+        Rejection::Objection { node, objection: _ } => format!("node {node} refuses it"),
     }
 }
 
@@ -644,13 +650,14 @@ pub(super) fn refusal(reason: &Rejection) -> Outcome {
         }
         Rejection::Unknown => (
             ExitCode::Indeterminate,
-            "the DC was lost while the change was under way; look whether it is there, then try \
-             again",
+            "the DC was lost during the change; check whether the change was made, then try again",
         ),
-        Rejection::Busy => (ExitCode::TempFail, "too many changes are under way; try again"),
-        Rejection::TooLarge => (ExitCode::DataErr, "the change is too large for the log"),
+        Rejection::Busy => (ExitCode::TempFail, "too many changes are in progress; try again"),
+        Rejection::TooLarge => {
+            (ExitCode::DataErr, "the change is too large for the replicated log")
+        }
         Rejection::Refused(why) => (ExitCode::TempFail, why.as_str()),
-        Rejection::Objection { .. } => (ExitCode::TempFail, "another node is against it"),
+        Rejection::Objection { .. } => (ExitCode::TempFail, "another node has refused the change"),
     };
     Outcome::refused(code, text)
 }

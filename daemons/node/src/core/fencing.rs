@@ -358,7 +358,7 @@ impl NodeCore {
     pub(super) fn confirm_off(&mut self, now: Now, caller: Caller, name: &str) -> Outcome {
         let target = self.target(name);
         let Some(node) = target.node else {
-            let text = format!("{name} is no node of this cluster");
+            let text = format!("{name} is not a node of this cluster");
             return Outcome::refused(ExitCode::NoSuch, text);
         };
         if self.view.members.contains_key(&node)
@@ -389,8 +389,8 @@ impl NodeCore {
             let mut outcome = Outcome::done();
             if self.lacks_confirmation(node) {
                 outcome.message = format!(
-                    "The cluster cannot store yet that {} is off. If it restarts on all \
-                     remaining nodes before it can, confirm that again",
+                    "The cluster cannot store yet that {} is off. If all remaining nodes restart \
+                     before this is stored, repeat the confirmation",
                     self.name_of(node)
                 );
             }

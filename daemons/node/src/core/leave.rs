@@ -55,8 +55,8 @@ impl NodeCore {
             // stopped. This node may only have been waiting for the other nodes.
             let in_order = self.is_recorded_clean(self.settings.me);
             if !in_order {
-                let message = "this node goes although not everything could be stopped here in the time that \
-                     shutdown-escalation allows: the others take it for lost";
+                let message = "this node leaves although some resources did not stop within \
+                     shutdown-escalation; the other nodes treat it as lost";
                 self.warn(now, ProblemKind::UncleanLeave, message, out);
             }
             return self.finish_leaving(in_order, out);
@@ -110,8 +110,8 @@ impl NodeCore {
     /// Handles a shutdown without a DC. After a timeout, this node treats itself as a one-node
     /// partition without quorum, so that it can stop its own resources.
     fn leave_without_a_log(&mut self, now: Now, out: &mut Vec<Output>) {
-        let missing = "too many voters of the log are missing";
-        let unwell = "the log of this node has ended and nobody leads it elsewhere";
+        let missing = "too many voting nodes are missing";
+        let unwell = "the replicated log has stopped on this node and has no leader";
         let found = match self.consensus.obstacle() {
             Some(raft::CommitBlocker::VotersMissing { .. } | raft::CommitBlocker::NotAdmitted) => {
                 Some((NO_DC_TIMEOUT_MS, missing))
@@ -126,7 +126,7 @@ impl NodeCore {
             }
             Some(raft::CommitBlocker::Stopped { .. }) => Some((LEADERLESS_MS, unwell)),
             Some(raft::CommitBlocker::GivenUp { .. }) => {
-                Some((NO_DC_TIMEOUT_MS, "this node was given up"))
+                Some((NO_DC_TIMEOUT_MS, "the cluster has continued without this node"))
             }
             Some(raft::CommitBlocker::NoLeader) => Some((LEADERLESS_MS, "no DC is elected")),
             None if self.dc().is_some() => Some((NO_DC_TIMEOUT_MS, "the DC does not respond")),
@@ -140,8 +140,8 @@ impl NodeCore {
             return;
         }
         let message = format!(
-            "nobody can write that this node leaves, since {reason}: it stops what it runs and \
-             leaves; the other nodes treat it as lost"
+            "a clean stop of this node cannot be recorded, because {reason}. It stops its \
+             resources and leaves; the other nodes treat it as lost"
         );
         self.warn(now, ProblemKind::UncleanLeave, message, out);
         self.update_controller_config(now);
@@ -277,7 +277,7 @@ impl NodeCore {
                  and fence it; 'dlm_tool ls' lists the lockspaces"
             } else {
                 "this node leaves without a record of a clean stop, so the other nodes treat it \
-                 as lost and fence it; 'pcs status' on one of them says why"
+                 as lost and fence it; 'pcs status' on one of them shows the reason"
             };
             self.warn(now, ProblemKind::UncleanLeave, message, out);
         }
@@ -311,7 +311,7 @@ impl NodeCore {
     }
 
     pub(super) fn leave_refused(&mut self, now: Now, node: NodeId, reason: &Rejection) {
-        tracing::debug!(%node, ?reason, "the log does not let a node go yet");
+        tracing::debug!(%node, ?reason, "the replicated log has refused the departure of a node");
         if *reason == Rejection::Busy {
             // Defer the departure until the node repeats its leave request. Its resources stay
             // stopped meanwhile.

@@ -46,8 +46,8 @@ fn too_large(what: &str, bytes: usize) -> Outcome {
     Outcome::refused(
         ExitCode::DataErr,
         format!(
-            "{what} {} MB, {} MB are the most; nothing was done (keep scripts and data in files, and \
-             their paths in the configuration)",
+            "{what} {} MB, and the limit is {} MB; nothing was done (keep scripts and data in \
+             files, and their paths in the configuration)",
             mb(bytes),
             mb(CONFIGURATION_BYTES_MAX)
         ),

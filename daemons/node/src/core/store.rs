@@ -41,7 +41,7 @@ pub enum StoreError {
     #[error("a log entry cannot be read: {0}")]
     Unreadable(String),
     /// A patch does not apply to this node's CIB.
-    #[error("a committed change does not fit this node's configuration: {0}")]
+    #[error("a committed change cannot be applied to this node's configuration: {0}")]
     PatchFailed(String),
     /// The changed CIB cannot be serialized as XML.
     #[error("the configuration after this change cannot be written as XML: {0}")]
@@ -449,7 +449,7 @@ fn verified_patch(head: &Element, document: Element) -> Result<(String, Element)
     let text = patch.to_xml_compact();
     let problem = match read(&text) {
         Ok(made) if same(&made) => return Ok((text, made)),
-        Ok(_) => "the patch leads elsewhere".to_owned(),
+        Ok(_) => "the patch gives a different configuration".to_owned(),
         Err(error) => error,
     };
     tracing::error!(

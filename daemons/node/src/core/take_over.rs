@@ -52,7 +52,7 @@ pub(super) fn import_offer(head: &Element, xml: &str) -> Result<Element, Outcome
 }
 
 fn read(text: &str) -> Result<Element, String> {
-    let document = cib::parse(text).map_err(|error| format!("it is no XML: {error}"))?;
+    let document = cib::parse(text).map_err(|error| format!("it is not valid XML: {error}"))?;
     // Add an empty status section for validation. The status is not imported, so its absence must
     // not be an error.
     let mut whole = document.clone();

@@ -125,7 +125,7 @@ impl NodeCore {
         if let Some(reason) = self.log_stopped() {
             return Outcome::refused(
                 ExitCode::IoErr,
-                format!("this node takes no part in the log: {reason}"),
+                format!("the replicated log has stopped on this node: {reason}"),
             );
         }
         let missing: Vec<&str> = self
@@ -147,7 +147,7 @@ impl NodeCore {
                 self.lost_voters().into_iter().flatten().map(|node| self.name_of(node)).collect();
             let text = format!(
                 "{} must be confirmed off before the configuration can change; nothing was done, \
-                 'pcs status' says how that stands",
+                 see 'pcs status' for the state of the fencing",
                 lost.join(", ")
             );
             return Outcome::refused(ExitCode::NoDc, text);
@@ -218,7 +218,7 @@ impl NodeCore {
                 | Action::ConfirmOff { .. }
                 | Action::ForgetFencings { .. },
             ) => {
-                let text = "this is a matter of each node itself, no question for the DC";
+                let text = "this request is for the local node and cannot be sent to the DC";
                 self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
             }
         }
@@ -354,7 +354,7 @@ impl NodeCore {
 
     fn fail(&mut self, now: Now, requester: Requester, target: &Target, out: &mut Vec<Output>) {
         let Some(name) = &target.node else {
-            let text = "which node? name it with --node";
+            let text = "no node is specified; use --node";
             return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
         };
         let Some(node) = self.node_named(name) else {
@@ -362,7 +362,7 @@ impl NodeCore {
             return self.respond(requester, outcome, out);
         };
         let Some(resource) = target.resource.clone() else {
-            let text = "which resource? name it with --resource";
+            let text = "no resource is specified; use --resource";
             return self.respond(requester, Outcome::refused(ExitCode::Usage, text), out);
         };
         self.notify_controller(now, controller::Event::Fail { node, resource });
@@ -497,8 +497,8 @@ impl NodeCore {
                 Some(reason) if outcome.code == ExitCode::Old => Outcome::refused(
                     ExitCode::IoErr,
                     format!(
-                        "the configuration that this node has is old, since it takes no part in \
-                         the log ({reason}); nothing was done, do it on another node"
+                        "this node's configuration is outdated, because its replicated log has \
+                         stopped ({reason}); nothing was done, run the command on another node"
                     ),
                 ),
                 Some(_) | None => outcome,
@@ -515,7 +515,7 @@ impl NodeCore {
     pub(super) fn redirect_pending_requests(&mut self, now: Now, out: &mut Vec<Output>) {
         for id in self.pending_requests.dc_changed(now.monotonic) {
             let text =
-                "the DC was lost meanwhile; look whether the change is there, then try again";
+                "the DC was lost meanwhile; check whether the change was made, then try again";
             let outcome = Outcome::refused(ExitCode::Indeterminate, text);
             out.push(Output::Reply { id, outcome });
         }
@@ -577,7 +577,7 @@ impl NodeCore {
         others.filter(|node| !self.offers.is_refused(**node)).find_map(|node| {
             let name = self.name_of(*node);
             match self.offer_of(*node) {
-                None => Some(format!("{name} has not said yet which configuration it has")),
+                None => Some(format!("{name} has not yet reported its configuration")),
                 // If the versions are equal, the lower node ID wins.
                 Some(theirs @ Some(_)) if (theirs, from) > (own, *node) => {
                     Some(format!("{name} has a newer configuration"))

@@ -197,8 +197,8 @@ impl NodeCore {
     fn refusal_for_missing(&self, nodes: &[NodeId]) -> Outcome {
         let names: Vec<String> = nodes.iter().map(|node| self.name_of(*node)).collect();
         let text = format!(
-            "nodes that hold the configuration are missing ({}), and no number of votes makes up \
-             for them; start them, or see 'pcs status'. Nothing was done",
+            "nodes that hold the configuration are missing ({}), and changing the votes cannot \
+             replace them; start them, or see 'pcs status'. Nothing was done",
             names.join(", ")
         );
         Outcome::refused(ExitCode::Quorum, text)
@@ -249,7 +249,7 @@ impl NodeCore {
         let is_named = |name: &str| lost.iter().any(|other| other == name);
         let known = |name: &&String| self.settings.nodelist.values().any(|n| n.as_str() == *name);
         if let Some(unknown) = lost.iter().find(|name| !known(name)) {
-            let text = format!("{unknown} is no node of this cluster");
+            let text = format!("{unknown} is not a node of this cluster");
             return Some(Outcome::refused(ExitCode::NoSuch, text));
         }
         let absent = |id: &&NodeId| !self.view.members.contains_key(id);
@@ -263,8 +263,8 @@ impl NodeCore {
             gone.iter().map(|id| self.name_of(*id)).filter(|name| !is_named(name)).collect();
         if !unnamed.is_empty() {
             let text = format!(
-                "{} missing, too: name every node that is lost for ever, and start the others; nothing \
-                 was done",
+                "{} missing, too: name every node that is permanently lost, and start the \
+                 others; nothing was done",
                 if let [one] = unnamed.as_slice() {
                     format!("{one} is")
                 } else {
@@ -275,7 +275,7 @@ impl NodeCore {
         }
         // A fencing by this command may already have led to a DC.
         if self.has_dc() && (gone.is_empty() || !self.unconfirmed_nodes().is_empty()) {
-            let text = "the nodes that are here are enough to decide; nothing has to be given up";
+            let text = "the present nodes already have a majority; no recovery is needed";
             return Some(Outcome::refused(ExitCode::Quorum, text));
         }
         let votes = Some(self.member_count());
@@ -295,7 +295,8 @@ impl NodeCore {
             return Some(Outcome::refused(ExitCode::Quorum, format!("{why}; nothing was done")));
         }
         if self.has_only_arbitrators() {
-            let text = "no node that can run resources is here; start one, nothing was done";
+            let text =
+                "no node that can run resources is online; nothing was done, start one first";
             return Some(Outcome::refused(ExitCode::Quorum, text));
         }
         let must_promote = match self.way_back() {
@@ -355,7 +356,7 @@ impl NodeCore {
     /// Responds to the recovery commands once there is a DC, or their time is over.
     pub(super) fn respond_to_recoveries(&mut self, now: Now, out: &mut Vec<Output>) {
         for id in self.going_alone.take_commands(now.monotonic, self.has_dc()) {
-            let text = "the cluster still has no DC; 'pcs status' says why";
+            let text = "the cluster still has no DC; 'pcs status' shows the reason";
             let outcome = if self.has_dc() {
                 Outcome::done()
             } else {
@@ -369,7 +370,7 @@ impl NodeCore {
     /// the request is rejected.
     pub(super) fn continue_rejection(&self, reason: &Rejection) -> Outcome {
         if let Some(why) = self.log_stopped() {
-            let text = format!("this node takes no part in the log any more: {why}");
+            let text = format!("the replicated log has stopped on this node: {why}");
             return Outcome::refused(ExitCode::IoErr, text);
         }
         let Rejection::Objection { node, objection } = reason else {
@@ -386,11 +387,14 @@ impl NodeCore {
             }
             Objection::Newer => is_newer(&name),
             Objection::Rival => {
-                format!("the same was typed on {name}, which goes on; nothing was done here")
+                format!(
+                    "the same command was run on {name}, which performs the recovery; nothing \
+                     was done here"
+                )
             }
             Objection::Silent => format!(
-                "{name} is here and does not say how new its changes are: restart the cluster there, or \
-                 stop it and name it as lost, too; nothing was done"
+                "{name} is online but does not report the version of its configuration: restart \
+                 the cluster there, or stop it and name it as lost, too; nothing was done"
             ),
         };
         Outcome::refused(ExitCode::Quorum, text)
@@ -398,7 +402,5 @@ impl NodeCore {
 }
 
 fn is_newer(node: &str) -> String {
-    format!(
-        "{node} has newer changes than this node: type the same command there; nothing was done"
-    )
+    format!("{node} has newer changes than this node: run the same command there; nothing was done")
 }

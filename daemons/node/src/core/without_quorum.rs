@@ -40,7 +40,7 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         if self.duty() != Duty::Coordinator {
-            let text = "there is a quorum, so that this can be written: do it without --force";
+            let text = "the cluster has quorum and can store this change; repeat the command without --force";
             return self.respond(requester, Outcome::refused(ExitCode::TempFail, text), out);
         }
         let names: Vec<&str> = self.settings.nodelist.values().map(|name| name.as_str()).collect();
@@ -159,8 +159,8 @@ impl NodeCore {
         let before = self.unwritten.decisions.clone();
         for decision in self.unwritten.decisions.remove_expired(&committed) {
             let message = format!(
-                "{decision} was decided without quorum and does not hold any more: the configuration was \
-                 changed elsewhere since; decide it again if it is still wanted"
+                "{decision} was decided without quorum and does not hold any more, because the \
+                 configuration was changed elsewhere; repeat the change if you still need it"
             );
             self.warn(now, ProblemKind::ChangeWithoutQuorum, message, out);
         }

@@ -54,7 +54,7 @@ impl Alerts {
             let serve = || serve_recipient(self.result_sender.clone());
             let recipient = self.recipients.entry(id.clone()).or_insert_with(serve);
             if recipient.try_send(call).is_err() {
-                tracing::warn!("the alert {id} is too slow: an event was not told");
+                tracing::warn!("the alert {id} is too slow, so an event was not sent to it");
             }
         }
     }
@@ -112,7 +112,8 @@ fn serve_recipient(results: mpsc::UnboundedSender<Input>) -> mpsc::Sender<AlertC
 
 /// Runs an alert agent, and returns the reason if it fails.
 async fn run(call: AlertCall) -> Result<(), String> {
-    let program = exec::own_program().map_err(|error| format!("this program is gone: {error}"))?;
+    let program =
+        exec::own_program().map_err(|error| format!("cannot find this program: {error}"))?;
     let mut environment = exec::agent_environment();
     let mut scrubber = model::secret::Scrubber::default();
     call.environment.iter().for_each(|(name, value)| scrubber.learn(name, value, false));

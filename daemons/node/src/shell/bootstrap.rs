@@ -59,7 +59,7 @@ impl Bootstrap {
         // second log.
         let done =
             done.and_then(|()| self.mark.parent().map_or(Ok(()), exec::files::sync_directory));
-        log_failure(done, "the mark of the cluster's birth stays");
+        log_failure(done, "cannot remove the marker file of a new cluster");
     }
 
     /// Deletes the stored initial configuration once the committed CIB in `document` has been
@@ -90,7 +90,7 @@ fn configuration(file: &Path) -> Result<Option<Arc<Element>>, String> {
         Err(error) => return Err(format!("cannot read {path}: {error}")),
     };
     let document = cib::parse(&text).map_err(|error| {
-        format!("{path} holds no configuration ({error}): run 'pcs config restore' again")
+        format!("{path} is not a valid configuration ({error}): run 'pcs config restore' again")
     })?;
     Ok(Some(Arc::new(document)))
 }

@@ -77,7 +77,9 @@ impl CaughtUp {
         // meanwhile.
         let reached = position.wait_for(|now| now.published >= committed.min(now.committed));
         if tokio::time::timeout_at(since + TIMEOUT, reached).await.is_err() {
-            tracing::debug!("a query gets a configuration that lacks committed changes");
+            tracing::debug!(
+                "responding to a query with a configuration that lacks committed changes"
+            );
         }
     }
 }

@@ -27,7 +27,8 @@ pub(super) fn read_conf(path: &Path) -> Result<Conf, Fatal> {
     let bytes = fs::read(path).map_err(|error| {
         if error.kind() == io::ErrorKind::NotFound {
             fatal(format!(
-                "{} is not there: this host is in no cluster; make one with `pcs cluster setup`",
+                "{} does not exist, so this host is in no cluster; create one with `pcs cluster \
+                 setup`",
                 path.display()
             ))
         } else {
@@ -82,7 +83,7 @@ pub(super) fn local_node<'a>(conf: &'a Conf, path: &Path) -> Result<&'a NodeEntr
         let names: Vec<&str> = conf.nodes.values().map(|node| node.name.as_str()).collect();
         fatal(format!(
             "{} names {}, and this host is none of them (its name is {host_name}, its addresses \
-             {}); give a node one of these, or set the cluster up anew",
+             {}); use one of these for a node in that file, or set up the cluster again",
             path.display(),
             names.join(", "),
             local.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")

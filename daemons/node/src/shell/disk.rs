@@ -255,7 +255,7 @@ pub(crate) fn spawn_file_writer(
         // Lower this thread's priority (on Linux, the nice value is per thread). Compressing a
         // large input is slow, and only changes without quorum wait for these files.
         if let Err(error) = rustix::process::setpriority_process(None, WRITER_NICENESS) {
-            tracing::debug!(%error, "papers are written as if they were urgent");
+            tracing::debug!(%error, "cannot lower the priority of the thread that writes files");
         }
         writer.run();
     })?;

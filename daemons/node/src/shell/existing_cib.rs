@@ -104,13 +104,14 @@ fn check_for_edits(cib_dir: &Path, text: &[u8]) -> ExistingCib {
     }
     let remark = match back_up(cib_dir, "edited", text) {
         Ok(kept) => format!(
-            "cib.xml was changed while the cluster did not run here; the cluster goes on with its own \
-             configuration, and the changed file is kept as {0} (to use it: pcs cluster cib-push {0})",
+            "cib.xml was changed while the cluster did not run here; the cluster continues with \
+             its own configuration, and the changed file is kept as {0} (to use it: pcs cluster \
+             cib-push {0})",
             kept.display()
         ),
         Err(error) => format!(
-            "cib.xml was changed while the cluster did not run here, and cannot be kept ({error}); \
-             the cluster goes on with its own configuration"
+            "cib.xml was changed while the cluster did not run here, and cannot be kept \
+             ({error}); the cluster continues with its own configuration"
         ),
     };
     ExistingCib { offer: None, remarks: vec![remark] }
@@ -129,7 +130,7 @@ fn read_for_import(cib_dir: &Path, text: Vec<u8>) -> ExistingCib {
             Some((name, text, document))
         });
         let instead = copy.as_ref().map_or_else(
-            || "there is no copy that can be".to_owned(),
+            || "there is no readable copy".to_owned(),
             |(name, ..)| format!("{name} is used instead"),
         );
         if !found.1.is_empty() {
@@ -140,7 +141,7 @@ fn read_for_import(cib_dir: &Path, text: Vec<u8>) -> ExistingCib {
         } else if let Some((name, ..)) = &copy {
             remarks.push(format!("cib.xml is missing or empty; {name} is used instead"));
         } else if cib_dir.join("cib.xml").exists() {
-            remarks.push("cib.xml is empty, and there is no copy that can be read".to_owned());
+            remarks.push("cib.xml is empty, and there is no readable copy".to_owned());
         }
         if let Some((name, text, read)) = copy {
             found = (name, text);
@@ -155,7 +156,9 @@ fn read_for_import(cib_dir: &Path, text: Vec<u8>) -> ExistingCib {
     match back_up(cib_dir, "found", &text) {
         Ok(kept) => ExistingCib { offer: Some(Offer { document, name, kept }), remarks },
         Err(error) => {
-            remarks.push(format!("{name} is not taken over, since no copy can be kept ({error})"));
+            remarks.push(format!(
+                "{name} is not taken over, because no backup of it can be saved ({error})"
+            ));
             ExistingCib { offer: None, remarks }
         }
     }

@@ -231,12 +231,12 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
             let name = name(&node);
             let (kind, text) = match change {
                 PeerChange::Appeared { .. } => {
-                    ("appeared", format!("heartbeats from {name} arrive"))
+                    ("appeared", format!("receiving heartbeats from {name}"))
                 }
                 PeerChange::Lost { silent_ms } => {
                     ("lost", format!("{name} is lost: silent for {silent_ms} ms"))
                 }
-                PeerChange::Rebooted => ("rebooted", format!("{name} was booted again")),
+                PeerChange::Rebooted => ("rebooted", format!("{name} has rebooted")),
                 PeerChange::Left => return Some(GroupInput::PeerLeft(node)),
             };
             let is_warning = matches!(change, PeerChange::Lost { .. } | PeerChange::Rebooted);

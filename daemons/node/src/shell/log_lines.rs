@@ -84,7 +84,7 @@ impl SchedulerRemarks {
     pub(super) fn log_due(&mut self, now: Duration) {
         for (text, due) in &mut self.due {
             if due.take_if(|due| *due <= now).is_some() {
-                tracing::warn!("the scheduler says: {text}");
+                tracing::warn!("scheduler: {text}");
             }
         }
     }

@@ -374,12 +374,12 @@ impl Peers {
             for outbox in self.outboxes.values_mut() {
                 // A connection that is down has nothing to deliver.
                 if outbox.is_up.load(Ordering::Relaxed) && (&mut outbox.task).await.is_err() {
-                    tracing::debug!("a link broke while it was ended");
+                    tracing::debug!("a connection failed while it was being closed");
                 }
             }
         };
         if tokio::time::timeout(SHUTDOWN_TIMEOUT, all).await.is_err() {
-            tracing::debug!("a peer did not take everything before the end");
+            tracing::debug!("a peer did not receive all messages before the connection was closed");
         }
     }
 }
@@ -489,7 +489,7 @@ impl Link {
         }
         call.abort();
         if self.inbox.send(PeerInput::Down(self.peer)).await.is_err() {
-            tracing::debug!("the loop has ended");
+            tracing::debug!("the event loop has ended");
         }
     }
 }
@@ -538,7 +538,9 @@ impl Peer for Incoming {
         let mut stream = request.into_inner();
         let first = stream.message().await?;
         let Some(Message { kind: Some(message::Kind::Hello(hello)) }) = first else {
-            return Err(Status::invalid_argument("a link begins with a hello"));
+            return Err(Status::invalid_argument(
+                "the first message of a connection must be a hello",
+            ));
         };
         let from = NodeId(hello.node);
         let incarnation = Incarnation(hello.incarnation);
@@ -557,11 +559,11 @@ impl Peer for Incoming {
                 .get(&hello.node)
                 .unwrap_or(&0);
             if newest != mine {
-                return Err(Status::aborted("a newer link has taken over"));
+                return Err(Status::aborted("a newer connection has replaced this one"));
             }
             let input = PeerInput::Received { from, incarnation, message };
             if self.inbox.send(input).await.is_err() {
-                return Err(Status::unavailable("the node daemon is ending"));
+                return Err(Status::unavailable("the node daemon is stopping"));
             }
         }
         Ok(Response::new(Bye {}))

@@ -46,7 +46,7 @@ impl LocalUser {
         }
         let credentials = extensions.get::<UdsConnectInfo>().and_then(|info| info.peer_cred);
         let Some(credentials) = credentials else {
-            return Err(Status::unauthenticated("the kernel does not say who asks"));
+            return Err(Status::unauthenticated("cannot identify the user of this connection"));
         };
         let uid = credentials.uid();
         if uid == 0 {

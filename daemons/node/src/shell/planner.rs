@@ -103,9 +103,10 @@ async fn serve(
 fn parse(response: &SchedulerResponse) -> Result<Plan, String> {
     if !response.objections.is_empty() {
         let objections = response.objections.join("; ");
-        return Err(format!("the plan does not pass its check: {objections}"));
+        return Err(format!("the plan failed validation: {objections}"));
     }
-    let graph = cib::parse(&response.graph).map_err(|e| format!("its graph is no XML: {e}"))?;
+    let graph = cib::parse(&response.graph)
+        .map_err(|e| format!("the transition graph is not valid XML: {e}"))?;
     let (severity, messages) = scheduler_messages(&response.report);
     Ok(Plan {
         fence_reasons: fence_reasons(&response.report),

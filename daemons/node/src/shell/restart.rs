@@ -91,8 +91,9 @@ impl RestartFiles {
 /// Allocates and saves the number that identifies a run of the daemon. It is higher than any
 /// before, even after a crash.
 fn next_incarnation(path: &Path) -> Result<Incarnation, String> {
-    let cannot =
-        |e: &dyn std::fmt::Display| format!("cannot count this start in {}: {e}", path.display());
+    let cannot = |e: &dyn std::fmt::Display| {
+        format!("cannot update the start counter in {}: {e}", path.display())
+    };
     let last: u64 = match fs::read_to_string(path) {
         Ok(text) => text.trim().parse().unwrap_or(0),
         Err(error) if error.kind() == io::ErrorKind::NotFound => 0,

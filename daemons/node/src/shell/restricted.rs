@@ -277,7 +277,7 @@ fn is_same_configuration(one: &Element, other: &Element) -> bool {
 
 /// Returns the error for a client that reads its events too slowly.
 pub(super) fn lagged() -> Status {
-    Status::data_loss("too slow: some events were left out")
+    Status::data_loss("events were lost, because the client reads them too slowly")
 }
 
 /// Starts the event stream for a user whom ACLs restrict, or may restrict after a configuration

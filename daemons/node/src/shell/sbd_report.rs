@@ -124,7 +124,8 @@ impl SbdClient {
         };
         if in_order && tokio::time::timeout(LEAVE_TIMEOUT, until_noted).await.is_err() {
             tracing::warn!(
-                "sbd does not answer: it may reset this host, although the cluster was left in order"
+                "sbd does not respond; it may reset this host, although the node has left the \
+                 cluster cleanly"
             );
         }
         // Clear the list of nodes without sbd, because it cannot be kept up to date outside the
@@ -135,7 +136,7 @@ impl SbdClient {
     fn send_state(&self, state: &ClusterState) {
         // Log a failure only at trace level, because most hosts do not run sbd.
         if let Err(error) = report::send_state(&self.paths, state) {
-            tracing::trace!(%error, "nobody guards this host");
+            tracing::trace!(%error, "cannot send the state to sbd");
         }
     }
 }

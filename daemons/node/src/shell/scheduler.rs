@@ -60,13 +60,13 @@ pub(crate) enum SchedulerError {
         source: std::io::Error,
     },
     /// The child process died or closed its pipe while it was processing this input.
-    #[error("the scheduler died on this input")]
+    #[error("the scheduler crashed on this input")]
     Died(#[source] std::io::Error),
     /// The child did not respond in time.
-    #[error("the scheduler gave no plan within {} s", .0.as_secs())]
+    #[error("the scheduler returned no plan within {} s", .0.as_secs())]
     TimedOut(Duration),
     /// The child's response could not be parsed.
-    #[error("the scheduler's answer makes no sense")]
+    #[error("the scheduler's response is invalid")]
     InvalidResponse(#[from] serde_json::Error),
 }
 

@@ -209,13 +209,13 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         .map_err(|e| fatal(model::with_causes(&e)))?;
     if heartbeat::is_other_than_default(&authkey, &paths.corosync_authkey()) {
         tracing::warn!(
-            "corosync.conf names another key than the one in {}, which nodes with the first version of Systole use; \
-             upgrade all nodes, or make the two equal",
+            "the key that corosync.conf names differs from {}, which nodes with the first \
+             version of Systole use; upgrade all nodes, or make both keys equal",
             paths.corosync_authkey().display()
         );
     }
     let boot = exec::boot_id(&paths.boot_id())
-        .map_err(|e| fatal(format!("cannot read this boot's id: {e}")))?;
+        .map_err(|e| fatal(format!("cannot read the boot ID: {e}")))?;
     let salt = random_u64()?;
     restrict_permissions(paths);
     let marked_file = move_over::marked_file(&paths.cib_dir());
@@ -274,7 +274,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         version: env!("CARGO_PKG_VERSION").to_owned(),
     };
     let mut peers = Peers::start(hello, Arc::new(trust), listeners, peer_sender)
-        .map_err(|e| fatal(format!("cannot listen for peers: {e}")))?;
+        .map_err(|e| fatal(format!("cannot listen for other nodes: {e}")))?;
     peers.configure(&peer_addresses(&conf, me.id, &addresses));
 
     let has_log = recovered.state.is_some();
@@ -354,13 +354,13 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
 
     let (log_done_sender, log_done) = mpsc::unbounded_channel();
     let cannot = |what: &str, e: &io::Error| fatal(format!("cannot start {what}: {e}"));
-    let log =
-        log_thread(store, restart, log_done_sender).map_err(|e| cannot("the log's thread", &e))?;
+    let log = log_thread(store, restart, log_done_sender)
+        .map_err(|e| cannot("the thread that writes the replicated log", &e))?;
     let inputs = Inputs::new(paths.pengine_dir());
     let events = super::event_writer::EventWriter::new(paths.events_dir());
     let file_writer =
         spawn_file_writer(paths.cib_dir(), view_file, attributes_file.clone(), events, inputs)
-            .map_err(|e| cannot("the configurations' thread", &e))?;
+            .map_err(|e| cannot("the thread that writes files", &e))?;
     let (may_link, linked) = oneshot::channel();
     let executor = ExecutorLink::spawn(paths.lrmd_socket(), linked);
     let program =
@@ -440,7 +440,7 @@ fn make_directories(paths: &Paths) -> Result<(), Fatal> {
     ];
     for (directory, mode, owner) in wanted {
         files::make_directory(&directory, mode, owner)
-            .map_err(|e| fatal(format!("cannot make {}: {e}", directory.display())))?;
+            .map_err(|e| fatal(format!("cannot create {}: {e}", directory.display())))?;
     }
     Ok(())
 }
@@ -504,10 +504,10 @@ fn listen(
                  corosync.conf"
             }
             io::ErrorKind::AddrInUse => {
-                "another program uses it: end that (corosync?) or give this cluster another \
-                 mcastport"
+                "another program, such as corosync, uses this port: stop it, or give this \
+                 cluster another mcastport"
             }
-            _ => "see the reason",
+            _ => "check ringX_addr and mcastport in corosync.conf",
         };
         return Err(fatal(format!("cannot listen on TCP {address}: {error}; {hint}")));
     }

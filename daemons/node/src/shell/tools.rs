@@ -200,7 +200,7 @@ impl Drop for DisconnectGuard {
 }
 
 fn ending<E>(_gone: E) -> Status {
-    Status::unavailable("the node daemon of this node is ending")
+    Status::unavailable("the node daemon of this node is stopping")
 }
 
 /// Returns the live status as JSON, or `None` if the event loop has ended.
@@ -450,8 +450,9 @@ impl Cluster for Tools {
             let outcome = answer.await.map_err(ending)?;
             return Ok(Response::new(outcome_to_wire(outcome)));
         }
-        let (caller, action) = action_from_wire(request)
-            .ok_or_else(|| Status::invalid_argument("an action this version does not know"))?;
+        let (caller, action) = action_from_wire(request).ok_or_else(|| {
+            Status::invalid_argument("this version does not support the requested action")
+        })?;
         let mut response = self.ask(ToolRequest::Act { caller, action }).await?;
         if let Some(readable) = readable {
             Visibility::of(&document, &readable).filter_waits(&mut response.get_mut().xml);

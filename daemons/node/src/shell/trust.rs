@@ -37,7 +37,7 @@ impl std::fmt::Debug for Trust {
 pub(crate) enum TrustError {
     #[error("failed to derive the peer key from the authkey")]
     Derive,
-    #[error("failed to make this node's certificate")]
+    #[error("failed to create this node's certificate")]
     Certificate(#[from] rcgen::Error),
 }
 

@@ -7,7 +7,7 @@ use std::path::PathBuf;
 #[derive(Debug, thiserror::Error)]
 pub enum HistoryError {
     /// The user is not root. Only root may read stored events, because ACLs cannot filter them.
-    #[error("only root may read what happened in the cluster ({})", directory.display())]
+    #[error("only root may read the history of the cluster ({})", directory.display())]
     Denied { directory: PathBuf },
     #[error("cannot read {}: {source}", directory.display())]
     Read { directory: PathBuf, source: io::Error },

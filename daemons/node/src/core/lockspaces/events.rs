@@ -125,9 +125,9 @@ fn explain(refusal: &Refusal, me: &str) -> (String, Remedy) {
     let reboot = || Remedy::manual(format!("Reboot {me}"));
     let (reason, remedy) = match refusal {
         Refusal::FencingDisabled => (
-            "fencing is switched off, and shared storage needs it",
+            "fencing is disabled, and shared storage needs it",
             Remedy::run(
-                "Set up fencing, switch it on, and try again",
+                "Set up and enable fencing, then try again",
                 ["pcs", "property", "set", "stonith-enabled=true"],
             ),
         ),

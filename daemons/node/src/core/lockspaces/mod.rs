@@ -246,8 +246,8 @@ impl Lockspaces {
             .report()
             .is_some_and(|report| report.lockspaces.values().any(|one| !one.members.is_empty()));
         if has_lockspace(facts.store, facts.settings) || is_reported {
-            let message =
-                "this node was given up and has used shared storage since, so it is fenced";
+            let message = "this node has used shared storage after the cluster continued without it, so it \
+                 is fenced";
             out.push(Effect::RequestFencing { warning: message.to_owned() });
         }
     }

@@ -19,8 +19,9 @@ impl Lockspaces {
                 "the GFS2 file system {name} has withdrawn, and fails every access on this node; \
                  'dmesg' there has the cause"
             );
-            let advice = "Repair that, and mount it again. Reboot the node by force if the unmount \
-                          hangs. For a resource, use a standby and then 'pcs node unstandby'";
+            let advice = "Fix the cause, and mount the file system again. If the unmount hangs, force a \
+                 reboot. For a resource, put the node in standby, and later run 'pcs node \
+                 unstandby'";
             let subject = Subject::Lockspace(name.clone());
             Problem::new(ProblemKind::FileSystemWithdrawn, Severity::Critical, subject, message)
                 .with_remedy(Remedy::run(advice, ["pcs", "node", "standby", me]))

@@ -40,7 +40,7 @@ pub fn ticket_change(caller: Caller, edit: &TicketEdit) -> Change {
 
 fn parse<T: serde::de::DeserializeOwned>(change: &Change) -> Result<T, Outcome> {
     serde_json::from_str(&change.xml).map_err(|error| {
-        Outcome::refused(ExitCode::DataErr, format!("this is no change of a ticket: {error}"))
+        Outcome::refused(ExitCode::DataErr, format!("invalid change of a ticket: {error}"))
     })
 }
 
