@@ -9,7 +9,8 @@ use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection, RequestId};
 use model::remote::ToRemote;
 use model::{ExitCode, NodeId, Term};
-use status::problem::ProblemKind;
+use status::problem::{ProblemKind, Text};
+use status::text;
 
 use super::alerts::AlertEvent;
 use super::interface::Output;
@@ -172,13 +173,15 @@ impl NodeCore {
         if (reason == raft::ResetReason::Diverged && is_lost())
             || reason == (raft::ResetReason::GivenUp { has_changes: true })
         {
-            let name = self.name_of(winner);
-            let message = format!(
+            let name = Text::node(self.name_of(winner));
+            let message = text!(
                 "the nodes changed the configuration apart from each other, and the \
                  configuration of {name} is now used. This node's former configuration is the \
                  newest cib-{why}-*.xml in /var/lib/pacemaker/cib. If a .patch file of the same \
                  name exists, 'cibadmin --patch --xml-file FILE' reapplies the changes that were \
-                 made here"
+                 made here",
+                name,
+                why
             );
             self.warn(now, ProblemKind::ConfigurationDiverged, message, out);
         }

@@ -10,7 +10,7 @@ use crmd::core::entry::{NodeRecord, RecordState, Watchdog};
 use crmd::core::{self as controller, Now};
 use membership::raft;
 use model::{BootId, ExitCode, Member, NodeId, NodeName, View, WallTime};
-use status::problem::ProblemKind;
+use status::problem::{ProblemKind, Text};
 use stonithd::core::{
     Action, ClientId, Effect, Event, Message, Record, Request, State, Target, WatchdogGuarantee,
 };
@@ -28,17 +28,12 @@ const WATCHDOG_REPORT_MS: u64 = 5_000;
 
 impl NodeCore {
     pub(super) fn notify_fencer(&mut self, now: Now, event: Event) {
-        let clocks = stonithd::core::Now { monotonic: now.monotonic, wall: now.wall };
         let mut effects = Vec::new();
         if self.listening.is_active(now.monotonic) {
-            self.fencer.handle(
-                clocks,
-                Event::Listen { until: self.listening.until() },
-                &mut effects,
-            );
+            self.fencer.handle(now, Event::Listen { until: self.listening.until() }, &mut effects);
         }
         let before: BTreeSet<NodeId> = self.fencer.unfenced_by_hand().collect();
-        self.fencer.handle(clocks, event, &mut effects);
+        self.fencer.handle(now, event, &mut effects);
         self.queue.extend(effects.into_iter().map(QueuedEffect::Fencer));
         let after: BTreeSet<NodeId> = self.fencer.unfenced_by_hand().collect();
         if !before.is_subset(&after) {
@@ -87,7 +82,9 @@ impl NodeCore {
                     self.respond(requester, outcome, out);
                 }
             }
-            Effect::Warn(text) => self.warn(now, ProblemKind::FencingIncident, text, out),
+            Effect::Warn(text) => {
+                self.warn(now, ProblemKind::FencingIncident, Text::quote(text), out)
+            }
             Effect::Alarm(text) => out.push(Output::Warn(text)),
         }
     }

@@ -9,7 +9,8 @@
 
 use crmd::core::Now;
 use model::ExitCode;
-use status::problem::ProblemKind;
+use status::problem::{ProblemKind, Text};
+use status::text;
 
 use super::interface::Output;
 use super::message::{Action, Ask, Outcome, PeerMessage};
@@ -32,8 +33,9 @@ impl NodeCore {
             }
         };
         if self.log.stopped.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
-            let message = format!(
-                "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority"
+            let message = text!(
+                "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority",
+                reason = Text::quote(reason)
             );
             self.warn(now, ProblemKind::LogStopped, message, out);
             self.leaving.shutdown(now.monotonic);

@@ -27,6 +27,7 @@ use crmd::core::{self as controller, Now};
 use membership::raft::{self, Rejection};
 use model::{ExecutorCommand, ExecutorPolicy, Incarnation, NodeId, Safeguard, View};
 use status::problem::ProblemKind;
+use status::text;
 
 use super::interface::Output;
 use super::message::{Action, Ask, LockspaceMessage, Outcome, PeerMessage, Requester};
@@ -139,9 +140,10 @@ impl NodeCore {
         if !is_over || !self.leaving.withdraw_from(&self.view) {
             return;
         }
-        let message = format!(
+        let message = text!(
             "a clean stop of this node cannot be recorded, because {reason}. It stops its \
-             resources and leaves; the other nodes treat it as lost"
+             resources and leaves; the other nodes treat it as lost",
+            reason
         );
         self.warn(now, ProblemKind::UncleanLeave, message, out);
         self.update_controller_config(now);

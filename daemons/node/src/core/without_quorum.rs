@@ -11,7 +11,8 @@ use cib::Element;
 use crmd::core::Now;
 use crmd::core::interface::Duty;
 use model::{ExitCode, NodeId};
-use status::problem::ProblemKind;
+use status::problem::{ProblemKind, Text};
+use status::text;
 
 use super::controller_updates;
 use super::decisions::{
@@ -158,9 +159,10 @@ impl NodeCore {
         }
         let before = self.unwritten.decisions.clone();
         for decision in self.unwritten.decisions.remove_expired(&committed) {
-            let message = format!(
+            let message = text!(
                 "{decision} was decided without quorum and does not hold any more, because the \
-                 configuration was changed elsewhere; repeat the change if you still need it"
+                 configuration was changed elsewhere; repeat the change if you still need it",
+                decision = Text::quote(decision)
             );
             self.warn(now, ProblemKind::ChangeWithoutQuorum, message, out);
         }

@@ -1,7 +1,7 @@
 //! Filters events, warnings and attributes for users who are restricted by ACLs.
 //!
-//! The typed fields of an event decide who sees it, and its description is rendered from the fields
-//! that remain. Two rules cover everything without a type:
+//! The typed fields of an event or a problem decide who sees it, and an event's description is
+//! rendered from the fields that remain. Two rules cover everything without a type:
 //!
 //! - Free text, such as an agent's exit reason, is withheld as a whole if it contains a hidden name.
 //! - Events, fields, reasons and actions that this version does not know are withheld.
@@ -109,10 +109,12 @@ impl Visibility {
         !unknown.any(|word| parts(word).any(|part| self.hidden.contains(part)))
     }
 
-    /// Returns `true` if the problem's message and suggested remedy mention no name that ACLs hide.
-    /// Its subject needs no separate check, because the message names it.
+    /// Returns `true` if a problem names nothing hidden. Its wording is not searched, but the advice
+    /// of its remedy is free text.
     fn allows_problem(&self, problem: &status::problem::Problem) -> bool {
-        self.allows(&problem.to_string())
+        let mut advice = problem.remedy.iter().map(|remedy| &*remedy.advice);
+        problem.mentions().all(|part| self.sees(part) && self.allows(part))
+            && advice.all(|text| self.allows(text))
     }
 
     /// Filters the DC's response to `WaitIdle`, which lists what the cluster is waiting for.
@@ -132,16 +134,16 @@ impl Visibility {
 
     /// Removes the warnings and fencing details that mention a hidden name.
     pub(super) fn filter_info(&self, info: &mut LiveInfo) {
-        info.waits.retain_mut(|wait| self.filter_wait(wait));
-        info.problems.retain(|problem| self.allows_problem(problem));
-        info.waiting.retain(|text| self.allows(text));
-        info.warnings.retain(|text| self.allows(text));
-        info.membership.warnings.retain(|text| self.allows(text));
-        info.noted.retain(|text, _| self.allows(text));
-        info.since.retain(|text, _| self.allows(text));
-        for problem in &mut info.problems {
+        let (mut waits, mut problems) = (info.all_waits(), info.all_problems());
+        waits.retain_mut(|wait| self.filter_wait(wait));
+        problems.retain(|problem| self.allows_problem(problem));
+        for problem in &mut problems {
             problem.reporters.retain(|node| self.sees(node));
         }
+        // This also replaces the copies that older versions read.
+        info.set_waits(waits);
+        info.set_problems(problems);
+        info.membership.warnings.retain(|text| self.allows(text));
         info.fencings.retain(|fencing| self.sees(&fencing.target));
         info.done_fencings.retain(|target, _| self.sees(target));
         info.failed_fencings.retain(|target, _| self.sees(target));

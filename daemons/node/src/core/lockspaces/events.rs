@@ -6,7 +6,8 @@ use dlm::core::link::Refusal;
 use model::journal::{LockspaceChange, LockspaceEvent};
 use model::lockspace::{Request, Transition};
 use model::{Monotonic, NodeId};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use status::time::Time;
 
 use super::Lockspaces;
@@ -85,7 +86,11 @@ impl Lockspaces {
     ) {
         let (me, name) = (facts.settings.me, request.lockspace.as_str());
         let (reason, remedy) = explain(refusal, &facts.name_of(me));
-        let message = format!("joining lockspace {name} was refused: {reason}");
+        let message = text!(
+            "joining lockspace {name} was refused: {reason}",
+            name = Text::lockspace(name),
+            reason
+        );
         let subject = Subject::Lockspace(name.to_owned());
         let problem =
             Problem::new(ProblemKind::LockspaceRefused, Severity::Warning, subject, message)
@@ -94,7 +99,7 @@ impl Lockspaces {
         let problem = Problem { is_event: true, ..problem };
         if self.refused_joins.record(now.monotonic, (name, request.instance), problem) {
             let event = facts.event_of(me, LockspaceChange::Refused, vec![name.to_owned()]);
-            out.push(Effect::Record(LockspaceEvent { reason: Some(reason), ..event }));
+            out.push(Effect::Record(LockspaceEvent { reason: Some(reason.into()), ..event }));
         }
     }
 
@@ -121,7 +126,7 @@ impl Facts<'_> {
 }
 
 /// Returns the cause of a refusal and its remedy.
-fn explain(refusal: &Refusal, me: &str) -> (String, Remedy) {
+fn explain(refusal: &Refusal, me: &str) -> (Text, Remedy) {
     let reboot = || Remedy::manual(format!("Reboot {me}"));
     let (reason, remedy) = match refusal {
         Refusal::FencingDisabled => (
@@ -131,7 +136,9 @@ fn explain(refusal: &Refusal, me: &str) -> (String, Remedy) {
                 ["pcs", "property", "set", "stonith-enabled=true"],
             ),
         ),
-        Refusal::OlderNodes(text) => (text.as_str(), Remedy::manual("Try again after the upgrade")),
+        Refusal::OlderNodes(text) => {
+            return (Text::quote(text), Remedy::manual("Try again after the upgrade"));
+        }
         Refusal::Arbitrator => {
             ("the node is an arbitrator", Remedy::manual("Use the storage on the other nodes only"))
         }
@@ -147,5 +154,5 @@ fn explain(refusal: &Refusal, me: &str) -> (String, Remedy) {
         ),
         Refusal::NotMember => ("the cluster has removed the node from the lockspace", reboot()),
     };
-    (reason.to_owned(), remedy)
+    (reason.into(), remedy)
 }

@@ -13,13 +13,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use crmd::core::Now;
 use model::lockspace::Table;
 use model::{Monotonic, NodeId};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::has_lockspace;
 use super::interface::{Effect, Facts};
 use super::link_reports::LinkReport;
 use crate::core::host_facts::Links;
-use crate::core::problems::wording::list;
 use crate::core::roster::Roster;
 use crate::core::state::Condition;
 use outlook::{FENCING_DELAY_MS, Outlook};
@@ -228,8 +228,12 @@ impl LinkOutage {
         let names = &self.hang.lockspaces;
         let subject = Subject::Lockspace(names.first()?.clone());
         let plural = if names.len() == 1 { "" } else { "s" };
-        let message =
-            format!("locking in lockspace{plural} {} hangs: {}", list(names), self.cause(roster));
+        let message = text!(
+            "locking in lockspace{plural} {names} hangs: {cause}",
+            plural,
+            names = Text::list(names.iter().map(Text::lockspace)),
+            cause = self.cause(roster)
+        );
         let advice = self.outlook.advice(roster);
         let problem =
             Problem::new(ProblemKind::LockspaceStalled, Severity::Critical, subject, message);
@@ -237,11 +241,12 @@ impl LinkOutage {
         Some(Condition { problem, delay_ms: PROBLEM_DELAY_MS })
     }
 
-    fn cause(&self, roster: &Roster<'_>) -> String {
+    fn cause(&self, roster: &Roster<'_>) -> Text {
         let pair = |[one, other]: &[NodeId; 2]| {
-            format!("between {} and {}", roster.name_of(*one), roster.name_of(*other))
+            let [one, other] = [one, other].map(|node| Text::node(roster.name_of(*node)));
+            text!("between {one} and {other}", one, other)
         };
-        let pairs = list(self.hang.pairs.iter().map(pair));
-        format!("the first link, which the lock manager needs, has been down {pairs}")
+        let pairs = Text::list(self.hang.pairs.iter().map(pair));
+        text!("the first link, which the lock manager needs, has been down {pairs}", pairs)
     }
 }

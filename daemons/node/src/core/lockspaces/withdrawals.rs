@@ -4,7 +4,8 @@
 use crmd::core::TERMINATE;
 use crmd::core::entry::RecordState;
 use model::journal::LockspaceChange;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::Lockspaces;
 use super::interface::{Effect, Facts};
@@ -15,9 +16,10 @@ impl Lockspaces {
     /// the name of this node.
     pub(in crate::core) fn withdrawal_problems(&self, me: &str) -> Vec<Problem> {
         let problem = |name: &String| {
-            let message = format!(
+            let message = text!(
                 "the GFS2 file system {name} has withdrawn, and fails every access on this node; \
-                 'dmesg' there has the cause"
+                 'dmesg' there has the cause",
+                name = Text::lockspace(name)
             );
             let advice = "Fix the cause, and mount the file system again. If the unmount hangs, force a \
                  reboot. For a resource, put the node in standby, and later run 'pcs node \

@@ -8,7 +8,8 @@ use crmd::core::ticket_entry::{LeaseEnd, LeaseId, TicketEntry};
 use model::journal::TicketEvent;
 use model::ticket::TicketEdit;
 use model::{NodeId, View};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::interface::{Effect, Facts, ticket_event};
 use super::leases::LeaseReport;
@@ -202,9 +203,13 @@ impl Tickets {
         let states = self.element().into_iter().flat_map(|all| all.children());
         let expired = states.filter(|state| cib::tickets::attributes(state).is_expired());
         let problem = |ticket: &str| {
-            let mut message = format!("ticket {ticket} has expired, because it was not renewed");
+            let mut message = text!(
+                "ticket {ticket} has expired, because it was not renewed",
+                ticket = Text::ticket(ticket)
+            );
             let remedy = if self.has_refused_renewal(ticket) {
-                message.push_str(": this node refused the renewal while it had no DC");
+                message =
+                    text!("{message}: this node refused the renewal while it had no DC", message);
                 Remedy::manual(
                     "A renewal needs quorum and a DC, which the survivor of a pair has only after \
                      the fencing. If that was the cause, raise the ticket's 'expire' in booth",
