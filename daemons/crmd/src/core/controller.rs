@@ -322,6 +322,24 @@ impl Controller {
         if options.maintenance {
             list.push(Waiting::Maintenance);
         }
+        self.add_member_waits(&mut list);
+        let (stuck, others): (Vec<_>, Vec<_>) = self
+            .members
+            .leaving()
+            .map(|node| (self.name(node), self.failed_stops(node)))
+            .partition(|(_, stuck)| !stuck.is_empty());
+        // Among the leaving nodes, list those with failed stops first, because they need the user's
+        // attention and some displays show only one entry.
+        let leaving = stuck.into_iter().chain(others);
+        list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
+        list.extend(self.facts().remote_waits(now));
+        list.extend(self.awaited_fencings(now));
+        list.extend(self.long_operations(now));
+        list
+    }
+
+    /// Adds the reason for each member on which no resource can start.
+    fn add_member_waits(&self, list: &mut Vec<Waiting>) {
         for (node, member) in self.members.all() {
             if member.is_silent() {
                 let name = self.name(node);
@@ -356,19 +374,6 @@ impl Controller {
                 });
             }
         }
-        let (stuck, others): (Vec<_>, Vec<_>) = self
-            .members
-            .leaving()
-            .map(|node| (self.name(node), self.failed_stops(node)))
-            .partition(|(_, stuck)| !stuck.is_empty());
-        // Among the leaving nodes, list those with failed stops first, because they need the user's
-        // attention and some displays show only one entry.
-        let leaving = stuck.into_iter().chain(others);
-        list.extend(leaving.map(|(node, stuck)| Waiting::Leaving { node, stuck }));
-        list.extend(self.facts().remote_waits(now));
-        list.extend(self.awaited_fencings(now));
-        list.extend(self.long_operations(now));
-        list
     }
 
     /// Returns the time that a leaving node waits for its resources to stop, in milliseconds.

@@ -44,24 +44,7 @@ impl Controller {
         self.facts().show_cleared_histories(&mut section);
         self.show_unverified(&mut section);
         self.keep_ticket_fencings(&mut section);
-        for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
-            let (presence, flag) = match self.cluster().treatment(node, member) {
-                Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
-                Treatment::Ignore if self.remotes.contains(node) => {
-                    (Presence::Member(member.since()), Some("maintenance"))
-                }
-                Treatment::Fence if self.remotes.contains(node) => {
-                    (Presence::Lost, Some(pengine::UNREACHABLE_ATTRIBUTE))
-                }
-                Treatment::Fence => (Presence::Member(member.since()), Some(TERMINATE)),
-                Treatment::Ignore => (Presence::Down, None),
-            };
-            self.show_presence(&mut section, node, presence);
-            if let Some(flag) = flag {
-                mark(&mut section, node, flag);
-            }
-            hide(&mut section, node, SHUTDOWN);
-        }
+        self.show_silent_members(&mut section);
         // A removed node can return to the configuration after its state was deleted.
         for &node in self.config.options().nodes.keys() {
             if self.records.get(node).is_some_and(|record| !record.may_run())
@@ -102,19 +85,7 @@ impl Controller {
         for node in members.filter(|node| self.awaits_unfencing_by_dc(*node)) {
             mark(&mut section, node, "standby");
         }
-        let is_out = |node: &NodeId| {
-            (self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node))
-                && !self.must_cut_off_again(*node)
-        };
-        for node in self.nodes.view().members.keys().copied().filter(is_out) {
-            if self.is_quarantined_in_standby(node) {
-                mark(&mut section, node, "standby");
-                mark(&mut section, node, pengine::QUARANTINE_ATTRIBUTE);
-            } else {
-                status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
-                self.show_presence(&mut section, node, Presence::Down);
-            }
-        }
+        self.show_cut_off_members(&mut section);
         self.facts().show_connections(&mut section);
         for node in self.hidden_nodes() {
             status::apply(Arc::make_mut(&mut section), &StatusChange::ForgetHistory { node });
@@ -127,6 +98,43 @@ impl Controller {
         }
         self.facts().show_removed_nodes_last(&mut section);
         section
+    }
+
+    fn show_silent_members(&self, section: &mut Arc<Element>) {
+        for (node, member) in self.members.all().filter(|(_, member)| member.is_silent()) {
+            let (presence, flag) = match self.cluster().treatment(node, member) {
+                Treatment::Wait => (Presence::Member(member.since()), Some("maintenance")),
+                Treatment::Ignore if self.remotes.contains(node) => {
+                    (Presence::Member(member.since()), Some("maintenance"))
+                }
+                Treatment::Fence if self.remotes.contains(node) => {
+                    (Presence::Lost, Some(pengine::UNREACHABLE_ATTRIBUTE))
+                }
+                Treatment::Fence => (Presence::Member(member.since()), Some(TERMINATE)),
+                Treatment::Ignore => (Presence::Down, None),
+            };
+            self.show_presence(section, node, presence);
+            if let Some(flag) = flag {
+                mark(section, node, flag);
+            }
+            hide(section, node, SHUTDOWN);
+        }
+    }
+
+    fn show_cut_off_members(&self, section: &mut Arc<Element>) {
+        let is_out = |node: &NodeId| {
+            (self.cluster().is_cut_off(*node) || self.cluster().is_quarantined(*node))
+                && !self.must_cut_off_again(*node)
+        };
+        for node in self.nodes.view().members.keys().copied().filter(is_out) {
+            if self.is_quarantined_in_standby(node) {
+                mark(section, node, "standby");
+                mark(section, node, pengine::QUARANTINE_ATTRIBUTE);
+            } else {
+                status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
+                self.show_presence(section, node, Presence::Down);
+            }
+        }
     }
 
     fn show_presence(&self, section: &mut Arc<Element>, node: NodeId, presence: Presence) {

@@ -160,31 +160,36 @@ impl NodeCore {
             queue: VecDeque::new(),
             settings,
         };
-        core.load_decisions();
-        core.restore_met();
-        core.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
-        core.publish_arbitrators(now);
-        let nodelist = core.settings.nodelist.clone();
-        core.notify_fencer(now, stonithd::core::Event::Nodes(nodelist.clone()));
-        core.notify_controller(now, crmd::core::Event::Nodelist(nodelist));
-        let config = Arc::clone(core.store.committed());
-        core.notify_controller(now, crmd::core::Event::Config(Arc::clone(&config)));
-        let kept = KeptAttributes::read(
-            &std::mem::take(&mut core.settings.attributes),
-            core.settings.boot,
-        );
-        core.notify_attributes(now, attributes::Event::Received(kept));
-        core.drain_queue(now, out);
-        core.restore_returns(now);
-        core.log.finish_opening();
-        if !Arc::ptr_eq(&config, core.store.committed()) {
-            core.publish_config(now, out);
-            core.drain_queue(now, out);
-        } else if core.has_unwritten_seed() {
-            core.update_controller_config(now);
-            core.drain_queue(now, out);
-        }
+        core.restore(now, effects, out);
         core
+    }
+
+    /// Loads the saved state and passes it to the other cores. `effects` come from opening the log.
+    fn restore(&mut self, now: Now, effects: Vec<raft::Effect>, out: &mut Vec<Output>) {
+        self.load_decisions();
+        self.restore_met();
+        self.queue.extend(effects.into_iter().map(QueuedEffect::Consensus));
+        self.publish_arbitrators(now);
+        let nodelist = self.settings.nodelist.clone();
+        self.notify_fencer(now, stonithd::core::Event::Nodes(nodelist.clone()));
+        self.notify_controller(now, crmd::core::Event::Nodelist(nodelist));
+        let config = Arc::clone(self.store.committed());
+        self.notify_controller(now, crmd::core::Event::Config(Arc::clone(&config)));
+        let kept = KeptAttributes::read(
+            &std::mem::take(&mut self.settings.attributes),
+            self.settings.boot,
+        );
+        self.notify_attributes(now, attributes::Event::Received(kept));
+        self.drain_queue(now, out);
+        self.restore_returns(now);
+        self.log.finish_opening();
+        if !Arc::ptr_eq(&config, self.store.committed()) {
+            self.publish_config(now, out);
+            self.drain_queue(now, out);
+        } else if self.has_unwritten_seed() {
+            self.update_controller_config(now);
+            self.drain_queue(now, out);
+        }
     }
 
     /// Handles one input and appends the resulting actions to `out`.

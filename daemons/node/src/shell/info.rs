@@ -38,27 +38,7 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
             && leadership.leader == core.dc(),
         serves_without_quorum: core.serves_without_quorum(),
         hold: core.hold(),
-        nodes: settings
-            .nodelist
-            .iter()
-            .map(|(id, name)| LiveNode {
-                id: id.0,
-                name: name.to_string(),
-                member: core.view().members.contains_key(id),
-                away: core.away(name).filter(|_| !core.view().members.contains_key(id)),
-                is_fenced: core.fencing_proof(*id).is_some(),
-                is_half_removed: false,
-                level: core.level_of(*id),
-                pcsd: network.pcsd_report(*id).map(|report| report.is_reachable),
-                runs_cluster: network.pcsd_report(*id).and_then(|report| report.runs_cluster),
-                addresses: network
-                    .heartbeats()
-                    .addresses(*id)
-                    .iter()
-                    .map(ToString::to_string)
-                    .collect(),
-            })
-            .collect(),
+        nodes: settings.nodelist.iter().map(|(id, name)| node(core, network, *id, name)).collect(),
         log: LiveLog {
             leader: leadership.leader.map(name),
             term: leadership.term.0,
@@ -93,6 +73,21 @@ pub(super) fn live(core: &NodeCore, network: &Network, now: Now) -> LiveInfo {
         info.set_waits(core.waits(now));
     }
     info
+}
+
+fn node(core: &NodeCore, network: &Network, id: NodeId, name: &model::NodeName) -> LiveNode {
+    LiveNode {
+        id: id.0,
+        name: name.to_string(),
+        member: core.view().members.contains_key(&id),
+        away: core.away(name).filter(|_| !core.view().members.contains_key(&id)),
+        is_fenced: core.fencing_proof(id).is_some(),
+        is_half_removed: false,
+        level: core.level_of(id),
+        pcsd: network.pcsd_report(id).map(|report| report.is_reachable),
+        runs_cluster: network.pcsd_report(id).and_then(|report| report.runs_cluster),
+        addresses: network.heartbeats().addresses(id).iter().map(ToString::to_string).collect(),
+    }
 }
 
 fn remote_nodes(core: &NodeCore) -> Vec<LiveRemoteNode> {

@@ -108,32 +108,8 @@ impl Daemon {
                 tick.as_mut().reset(due);
             }
             tokio::select! {
-                () = &mut tick => {
-                    self.ticks.ticked(self.clock.elapsed());
-                    self.step(Input::Tick);
-                    self.follow_token();
-                    self.io.planner.log_remarks();
-                    self.check_host();
-                    let now = self.clock.elapsed();
-                    if self.io.sbd.is_due(now) {
-                        self.report_health(now);
-                        self.announce_watchdog();
-                    }
-                }
-                Some(input) = self.io.network.next() => match input {
-                    NetworkInput::Group(input) => {
-                        self.handle_membership_input(input);
-                        self.announce_watchdog();
-                    }
-                    NetworkInput::Device(notice) => self.record_device_event(notice),
-                    NetworkInput::Peer(input) => {
-                        self.handle_peer_input(input);
-                        for _ in 0..INPUT_BATCH_MAX {
-                            let Some(input) = self.io.network.try_next_peer_input() else { break };
-                            self.handle_peer_input(input);
-                        }
-                    }
-                },
+                () = &mut tick => self.tick(),
+                Some(input) = self.io.network.next() => self.handle_network_input(input),
                 Some(done) = self.io.storage.next() => match done {
                     LogDone::Written { seq, took_ms } => {
                         self.step(Input::Persisted { seq, took_ms });
@@ -184,6 +160,36 @@ impl Daemon {
         self.io.network.leave().await;
         self.io.sbd.end(in_order).await;
         Ok(End::Left { in_order })
+    }
+
+    fn tick(&mut self) {
+        self.ticks.ticked(self.clock.elapsed());
+        self.step(Input::Tick);
+        self.follow_token();
+        self.io.planner.log_remarks();
+        self.check_host();
+        let now = self.clock.elapsed();
+        if self.io.sbd.is_due(now) {
+            self.report_health(now);
+            self.announce_watchdog();
+        }
+    }
+
+    fn handle_network_input(&mut self, input: NetworkInput) {
+        match input {
+            NetworkInput::Group(input) => {
+                self.handle_membership_input(input);
+                self.announce_watchdog();
+            }
+            NetworkInput::Device(notice) => self.record_device_event(notice),
+            NetworkInput::Peer(input) => {
+                self.handle_peer_input(input);
+                for _ in 0..INPUT_BATCH_MAX {
+                    let Some(input) = self.io.network.try_next_peer_input() else { break };
+                    self.handle_peer_input(input);
+                }
+            }
+        }
     }
 
     /// Notifies the state machine if the heartbeat thread's token timeout has changed.

@@ -5,25 +5,29 @@
 
 use std::fs;
 use std::io;
-use std::net::{SocketAddr, TcpListener};
-use std::path::Path;
+use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::thread::JoinHandle;
 use std::time::Duration;
 
 use nix::fcntl::{Flock, FlockArg};
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 
-use corosync_conf::Conf;
+use cib::Element;
+use cib::move_over::Mark;
+use corosync_conf::{Conf, NodeEntry};
 use crmd::inputs::Inputs;
 use exec::files::{self, FileOptions, Owner};
 use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, LinkError};
+use membership::raft::log_store::{LogStore, Recovered};
 use membership::seal::AuthKey;
 use model::group::LinkId;
-use model::{NodeName, Paths};
+use model::{BootId, Incarnation, NodeName, Paths};
 
 use crate::core::{Input, NodeCore, Settings, meetings};
 
@@ -45,14 +49,14 @@ use super::conf::{
 use super::disk::{DECISIONS, log_thread, spawn_file_writer};
 use super::dlm_link::DlmLink;
 use super::executor_link::{self, ExecutorLink};
-use super::existing_cib;
+use super::existing_cib::{self, ExistingCib};
 use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
 use super::heartbeats::Heartbeats;
 use super::liveness_checks::LivenessChecks;
 use super::marker;
-use super::move_over;
-use super::peers::Peers;
+use super::move_over::{self, PendingTickets};
+use super::peers::{PeerInput, Peers};
 use super::publisher::Publisher;
 use super::quorum_memory::QuorumMemory;
 use super::reload::Rereads;
@@ -61,6 +65,7 @@ use super::restart::{FileQueue, RestartFiles};
 use super::run::{Components, Daemon, End};
 use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
+use super::ticket_files::TicketFiles;
 use super::tools;
 use super::trust::Trust;
 
@@ -193,174 +198,281 @@ struct Started {
     /// The outputs that the state machine produced when it was created. They must be executed
     /// first.
     first: Vec<crate::core::Output>,
-    file_writer: std::thread::JoinHandle<()>,
+    file_writer: JoinHandle<()>,
     /// The lock that prevents a second daemon from starting. It is held for as long as this daemon
     /// runs.
     lock: Flock<fs::File>,
 }
 
-async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Started, Fatal> {
-    make_directories(paths)?;
-    let lock = lock(&paths.run_dir().join("node.lock"))?;
-    let conf = read_conf(&paths.corosync_conf())?;
-    log_warnings(&conf);
-    let me = local_node(&conf, &paths.corosync_conf())?.clone();
-    let authkey = heartbeat::cluster_key(&conf, &paths.corosync_authkey())
-        .map_err(|e| fatal(model::with_causes(&e)))?;
-    if heartbeat::is_other_than_default(&authkey, &paths.corosync_authkey()) {
-        tracing::warn!(
-            "the key that corosync.conf names differs from {}, which nodes with the first \
+/// The configuration and identity of this node, as the daemon finds them when it starts.
+struct Host {
+    conf: Conf,
+    me: NodeEntry,
+    authkey: Vec<u8>,
+    boot: BootId,
+    salt: u64,
+}
+
+impl Host {
+    fn read(paths: &Paths) -> Result<Self, Fatal> {
+        let conf = read_conf(&paths.corosync_conf())?;
+        log_warnings(&conf);
+        let me = local_node(&conf, &paths.corosync_conf())?.clone();
+        let authkey = heartbeat::cluster_key(&conf, &paths.corosync_authkey())
+            .map_err(|e| fatal(model::with_causes(&e)))?;
+        if heartbeat::is_other_than_default(&authkey, &paths.corosync_authkey()) {
+            tracing::warn!(
+                "the key that corosync.conf names differs from {}, which nodes with the first \
              version of Systole use; upgrade all nodes, or make both keys equal",
-            paths.corosync_authkey().display()
-        );
+                paths.corosync_authkey().display()
+            );
+        }
+        let boot = exec::boot_id(&paths.boot_id())
+            .map_err(|e| fatal(format!("cannot read the boot ID: {e}")))?;
+        let salt = random_u64()?;
+        Ok(Self { conf, me, authkey, boot, salt })
     }
-    let boot = exec::boot_id(&paths.boot_id())
-        .map_err(|e| fatal(format!("cannot read the boot ID: {e}")))?;
-    let salt = random_u64()?;
-    restrict_permissions(paths);
-    let marked_file = move_over::marked_file(&paths.cib_dir());
-    let pacemakers_mark =
-        marked_file.as_ref().and_then(|(document, _)| cib::move_over::Mark::of_pacemaker(document));
-    if let Some(mark) = pacemakers_mark {
-        move_over::set_log_aside(&paths.cib_dir(), mark, wall_time().secs()).map_err(|e| {
-            fatal(format!("cannot move the former log in {} away: {e}", paths.cib_dir().display()))
-        })?;
-    }
-    let restart = RestartFiles::new(paths.cib_dir(), &paths.run_dir(), boot.to_string());
-    let quorum_memory = QuorumMemory::new(paths);
-    if restart.follows_released_version() {
-        quorum_memory.forget_companions().map_err(|e| {
-            fatal(format!("cannot remove outdated files in {}: {e}", paths.run_dir().display()))
-        })?;
-    }
-    let (store, recovered, incarnation) = restart.open().map_err(fatal)?;
-    if let Some(torn) = &recovered.torn {
-        tracing::warn!("{torn}");
+}
+
+/// The replicated log, and the files in which an earlier daemon has left its state.
+struct Stored {
+    store: LogStore,
+    recovered: Recovered,
+    incarnation: Incarnation,
+    restart: RestartFiles,
+    quorum_memory: QuorumMemory,
+    /// The `cib.xml` that a move between Pacemaker and Systole has marked.
+    marked_file: Option<(Element, Mark)>,
+    /// `true` if Pacemaker has run here since Systole did.
+    follows_pacemaker: bool,
+}
+
+impl Stored {
+    fn open(paths: &Paths, boot: BootId) -> Result<Self, Fatal> {
+        let marked_file = move_over::marked_file(&paths.cib_dir());
+        let pacemakers_mark =
+            marked_file.as_ref().and_then(|(document, _)| Mark::of_pacemaker(document));
+        if let Some(mark) = pacemakers_mark {
+            move_over::set_log_aside(&paths.cib_dir(), mark, wall_time().secs()).map_err(|e| {
+                fatal(format!(
+                    "cannot move the former log in {} away: {e}",
+                    paths.cib_dir().display()
+                ))
+            })?;
+        }
+        let restart = RestartFiles::new(paths.cib_dir(), &paths.run_dir(), boot.to_string());
+        let quorum_memory = QuorumMemory::new(paths);
+        if restart.follows_released_version() {
+            quorum_memory.forget_companions().map_err(|e| {
+                fatal(format!("cannot remove outdated files in {}: {e}", paths.run_dir().display()))
+            })?;
+        }
+        let (store, recovered, incarnation) = restart.open().map_err(fatal)?;
+        if let Some(torn) = &recovered.torn {
+            tracing::warn!("{torn}");
+        }
+        let follows_pacemaker = pacemakers_mark.is_some();
+        Ok(Self {
+            store,
+            recovered,
+            incarnation,
+            restart,
+            quorum_memory,
+            marked_file,
+            follows_pacemaker,
+        })
     }
 
-    let (addresses, unresolved) = heartbeat::resolve(&conf);
-    let own_addresses: Vec<SocketAddr> =
-        addresses.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
-    let first_link = me.addresses.keys().next().copied().map(LinkId);
-    let first_address = first_link.and_then(|link| Some(addresses.get(&me.id)?.get(&link)?.ip()));
-    let is_restarting = quorum_memory.is_recent();
-    let listeners = listen(&own_addresses, &unresolved, is_restarting)?;
-    let view_file = paths.cib_dir().join("view");
-    let attributes_file = paths.run_dir().join("attributes.json");
-    let identity = membership::core::Identity {
-        node: me.id,
-        boot,
-        incarnation,
-        seed: random_u64()?,
-        last_view: fs::read_to_string(&view_file)
-            .ok()
-            .and_then(|text| text.trim().parse().ok())
-            .unwrap_or(0),
-    };
-    let key =
-        AuthKey::new(&authkey, &cluster_name(&conf)).map_err(|e| fatal(model::with_causes(&e)))?;
-    let host_name: NodeName = host_name().into();
-    let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
-        .await
-        .map_err(|e| fatal(model::with_causes(&e)))?;
-    // Bind the peer certificates to the cluster name, as the heartbeats do with their key. Unlike
-    // the cluster's UUID, the name cannot change while the cluster runs.
-    let trust = Trust::new(&authkey, &cluster_name(&conf), me.id)
-        .map_err(|e| fatal(model::with_causes(&e)))?;
-    let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
-    let hello = wire::peer::Hello {
-        node: me.id.0,
-        incarnation: incarnation.0,
-        version: env!("CARGO_PKG_VERSION").to_owned(),
-    };
-    let mut peers = Peers::start(hello, Arc::new(trust), listeners, peer_sender)
-        .map_err(|e| fatal(format!("cannot listen for other nodes: {e}")))?;
-    peers.configure(&peer_addresses(&conf, me.id, &addresses));
-
-    let has_log = recovered.state.is_some();
-    let bootstrap = Bootstrap::read(paths.birth_mark(), has_log).map_err(fatal)?;
-    // Treat an empty replicated log like a missing one. It is empty if the node restarts before the
-    // cluster has had a DC.
-    let is_written = recovered.state.as_ref().is_some_and(|log| !log.is_unwritten());
-    if !is_written {
-        executor_link::forget_authority(&paths.lrmd_socket());
+    /// Returns `false` if the replicated log is missing or empty. It is empty if the node restarts
+    /// before the cluster has had a DC.
+    fn is_written(&self) -> bool {
+        self.recovered.state.as_ref().is_some_and(|log| !log.is_unwritten())
     }
-    // Examine `cib.xml` now, before the committed configuration overwrites it.
-    let mut found =
-        existing_cib::examine(&paths.cib_dir(), is_written || bootstrap.configuration.is_some());
-    let ticket_files = super::ticket_files::TicketFiles::new(paths);
-    let saved_tickets = ticket_files.read();
-    let tickets_file = move_over::PendingTickets::path(paths);
-    let moved_tickets = move_over::PendingTickets::load(
-        &tickets_file,
-        marked_file.as_ref(),
-        move_over::booted_secs(),
-    );
-    // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise use
-    // those saved during a migration from Pacemaker, if there are any.
-    let kept = fs::read_to_string(&attributes_file).ok();
-    let attributes = kept
-        .filter(|text| !text.is_empty() && !bootstrap.is_marked && pacemakers_mark.is_none())
-        .or_else(|| {
-            let saved =
-                move_over::attributes(&marked_file?, (me.id, boot), move_over::booted_secs());
-            found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
-            serde_json::to_string(&saved.ok()?).ok()
-        });
-    quorum_memory.forget_left_running();
-    if is_written && is_restarting {
-        heartbeats.restarted(quorum_memory.was_alone());
+}
+
+/// The heartbeats and the connections to other nodes.
+struct Links {
+    heartbeats: Heartbeats,
+    peers: (Peers, mpsc::Receiver<PeerInput>),
+    host_name: NodeName,
+    /// This node's address on its first link, which the lock manager uses.
+    first_address: Option<IpAddr>,
+    /// `true` if an earlier daemon has ended only moments ago.
+    is_restarting: bool,
+}
+
+impl Links {
+    async fn start(paths: &Paths, host: &Host, stored: &Stored) -> Result<Self, Fatal> {
+        let Host { conf, me, authkey, boot, salt: _ } = host;
+        let incarnation = stored.incarnation;
+        let (addresses, unresolved) = heartbeat::resolve(conf);
+        let own_addresses: Vec<SocketAddr> =
+            addresses.get(&me.id).into_iter().flat_map(|links| links.values().copied()).collect();
+        let first_link = me.addresses.keys().next().copied().map(LinkId);
+        let first_address =
+            first_link.and_then(|link| Some(addresses.get(&me.id)?.get(&link)?.ip()));
+        let is_restarting = stored.quorum_memory.is_recent();
+        let listeners = listen(&own_addresses, &unresolved, is_restarting)?;
+        let identity = membership::core::Identity {
+            node: me.id,
+            boot: *boot,
+            incarnation,
+            seed: random_u64()?,
+            last_view: fs::read_to_string(view_file(paths))
+                .ok()
+                .and_then(|text| text.trim().parse().ok())
+                .unwrap_or(0),
+        };
+        let key = AuthKey::new(authkey, &cluster_name(conf))
+            .map_err(|e| fatal(model::with_causes(&e)))?;
+        let host_name: NodeName = host_name().into();
+        let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
+            .await
+            .map_err(|e| fatal(model::with_causes(&e)))?;
+        // Bind the peer certificates to the cluster name, as the heartbeats do with their key. Unlike
+        // the cluster's UUID, the name cannot change while the cluster runs.
+        let trust = Trust::new(authkey, &cluster_name(conf), me.id)
+            .map_err(|e| fatal(model::with_causes(&e)))?;
+        let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
+        let hello = wire::peer::Hello {
+            node: me.id.0,
+            incarnation: incarnation.0,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+        };
+        let mut peers = Peers::start(hello, Arc::new(trust), listeners, peer_sender)
+            .map_err(|e| fatal(format!("cannot listen for other nodes: {e}")))?;
+        peers.configure(&peer_addresses(conf, me.id, &addresses));
+        Ok(Self {
+            heartbeats,
+            peers: (peers, peer_inputs),
+            host_name,
+            first_address,
+            is_restarting,
+        })
+    }
+
+    /// Tells the heartbeats that this daemon continues the membership of an earlier one.
+    fn resume(&self, conf: &Conf, quorum_memory: &QuorumMemory) {
+        self.heartbeats.restarted(quorum_memory.was_alone());
         if conf.nodes.len() == 2 {
-            heartbeats.wait_for_all_satisfied();
+            self.heartbeats.wait_for_all_satisfied();
         }
     }
-    let (clock, token_ms) = (Clock::start(), heartbeats.token_ms());
-    let mut nodelist = nodelist(&conf);
-    nodelist.unnamed.entry(me.id).and_modify(|own| *own = Some(host_name));
-    let settings = Settings {
-        me: me.id,
-        boot,
-        incarnation,
+}
+
+/// The data with which a node begins, apart from its replicated log.
+struct Inherited {
+    bootstrap: Bootstrap,
+    found: ExistingCib,
+    moved_tickets: PendingTickets,
+    /// The transient attributes, as JSON.
+    attributes: Option<String>,
+}
+
+impl Inherited {
+    fn read(paths: &Paths, host: &Host, stored: &Stored) -> Result<Self, Fatal> {
+        let has_log = stored.recovered.state.is_some();
+        let bootstrap = Bootstrap::read(paths.birth_mark(), has_log).map_err(fatal)?;
+        if !stored.is_written() {
+            executor_link::forget_authority(&paths.lrmd_socket());
+        }
+        // Examine `cib.xml` now, before the committed configuration overwrites it.
+        let has_configuration = stored.is_written() || bootstrap.configuration.is_some();
+        let mut found = existing_cib::examine(&paths.cib_dir(), has_configuration);
+        let marked_file = stored.marked_file.as_ref();
+        let moved_tickets = PendingTickets::load(
+            &PendingTickets::path(paths),
+            marked_file,
+            move_over::booted_secs(),
+        );
+        // Restore the saved transient attributes, unless they belong to a former cluster. Otherwise
+        // use those saved during a migration from Pacemaker, if there are any.
+        let kept = fs::read_to_string(attributes_file(paths)).ok();
+        let attributes = kept
+            .filter(|text| !text.is_empty() && !bootstrap.is_marked && !stored.follows_pacemaker)
+            .or_else(|| {
+                let own = (host.me.id, host.boot);
+                let saved = move_over::attributes(marked_file?, own, move_over::booted_secs());
+                found.remarks.extend(saved.as_ref().err().map(ToString::to_string));
+                serde_json::to_string(&saved.ok()?).ok()
+            });
+        Ok(Self { bootstrap, found, moved_tickets, attributes })
+    }
+}
+
+fn view_file(paths: &Paths) -> PathBuf {
+    paths.cib_dir().join("view")
+}
+
+fn attributes_file(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("attributes.json")
+}
+
+fn settings(
+    paths: &Paths,
+    host: &Host,
+    stored: &Stored,
+    links: &Links,
+    inherited: &Inherited,
+) -> Result<Settings, Fatal> {
+    let Inherited { bootstrap, found, attributes, .. } = inherited;
+    let mut nodelist = nodelist(&host.conf);
+    nodelist.unnamed.entry(host.me.id).and_modify(|own| *own = Some(links.host_name.clone()));
+    Ok(Settings {
+        me: host.me.id,
+        boot: host.boot,
+        incarnation: stored.incarnation,
         nodelist: nodelist.names,
         unnamed: nodelist.unnamed,
         arbitrators: nodelist.arbitrators,
-        cluster_name: cluster_name(&conf),
-        uuid: uuid(random_u64()?, salt),
+        cluster_name: cluster_name(&host.conf),
+        uuid: uuid(random_u64()?, host.salt),
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        salt,
-        token_ms,
+        salt: host.salt,
+        token_ms: links.heartbeats.token_ms(),
         has_setup_marker: bootstrap.is_marked,
         seed: bootstrap.configuration.clone(),
         existing_cib_version: found.offer.as_ref().map(existing_cib::Offer::version),
         // The file with changes made without quorum normally does not exist.
         decisions: fs::read_to_string(paths.cib_dir().join(DECISIONS)).unwrap_or_default(),
-        attributes: attributes.unwrap_or_default(),
-        met: match is_written {
-            true => quorum_memory.met(),
-            false => meetings::without_log(&quorum_memory.met()),
+        attributes: attributes.clone().unwrap_or_default(),
+        met: match stored.is_written() {
+            true => stored.quorum_memory.met(),
+            false => meetings::without_log(&stored.quorum_memory.met()),
         },
         may_go_alone: true,
         at_once_bytes: crate::core::work::AT_ONCE_BYTES,
-    };
-    let now = clock.now();
-    let mut first = Vec::new();
-    let mut core = NodeCore::open(settings, recovered.state, now, &mut first);
+    })
+}
+
+async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Started, Fatal> {
+    make_directories(paths)?;
+    let lock = lock(&paths.run_dir().join("node.lock"))?;
+    let host = Host::read(paths)?;
+    restrict_permissions(paths);
+    let mut stored = Stored::open(paths, host.boot)?;
+    let links = Links::start(paths, &host, &stored).await?;
+    let inherited = Inherited::read(paths, &host, &stored)?;
+    let ticket_files = TicketFiles::new(paths);
+    let saved_tickets = ticket_files.read();
+    stored.quorum_memory.forget_left_running();
+    if stored.is_written() && links.is_restarting {
+        links.resume(&host.conf, &stored.quorum_memory);
+    }
+
+    let clock = Clock::start();
+    let settings = settings(paths, &host, &stored, &links, &inherited)?;
+    let (now, mut first) = (clock.now(), Vec::new());
+    let mut core = NodeCore::open(settings, stored.recovered.state.take(), now, &mut first);
     core.restore_tickets(now, &saved_tickets, &mut first);
     match event_files::read(&paths.events_dir(), KEPT_MAX) {
         Ok(events) => core.restore_events(events),
         Err(error) => tracing::warn!("cannot read the saved events: {error}"),
     }
-    let fencing_file = FencingFile::open(&paths.events_dir(), &mut core);
 
-    let (log_done_sender, log_done) = mpsc::unbounded_channel();
-    let cannot = |what: &str, e: &io::Error| fatal(format!("cannot start {what}: {e}"));
-    let log = log_thread(store, restart, log_done_sender)
-        .map_err(|e| cannot("the thread that writes the replicated log", &e))?;
-    let inputs = Inputs::new(paths.pengine_dir());
-    let events = super::event_writer::EventWriter::new(paths.events_dir());
-    let file_writer =
-        spawn_file_writer(paths.cib_dir(), view_file, attributes_file.clone(), events, inputs)
-            .map_err(|e| cannot("the thread that writes files", &e))?;
+    let Inherited { bootstrap, found, moved_tickets, .. } = inherited;
+    let (storage, file_writer) = start_storage(paths, stored, bootstrap, ticket_files, &mut core)?;
+    let Host { conf, me, .. } = host;
     let (may_link, linked) = oneshot::channel();
     let executor = ExecutorLink::spawn(paths.lrmd_socket(), linked);
     let program =
@@ -374,7 +486,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         name: me.name.clone(),
         found,
         tickets: moved_tickets,
-        tickets_file,
+        tickets_file: PendingTickets::path(paths),
         state,
         mark: startup_tasks::mark(paths),
         tools: tool_sender.clone(),
@@ -382,39 +494,21 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     };
     tokio::spawn(beginning.run(may_link));
     super::deleted_files::watch(paths, &conf, tool_sender.clone())
-        .map_err(|e| cannot("the thread that restores deleted files", &e))?;
+        .map_err(|e| cannot_start("the thread that restores deleted files", &e))?;
     let _of_tools = large.enter();
-    let remote_tools =
-        tools::serve(&paths.node_socket(), &paths.uidgid_dir(), tool_sender, published).map_err(
-            |e| fatal(format!("cannot listen on {}: {e}", paths.node_socket().display())),
-        )?;
+    let socket = paths.node_socket();
+    let remote_tools = tools::serve(&socket, &paths.uidgid_dir(), tool_sender, published)
+        .map_err(|e| cannot_listen(&socket, &e))?;
     core.note_conf_warnings(now, conf.warnings.iter().map(|warning| warning.in_file(&conf.file)));
-    let files = (FileQueue::new(file_writer.sender, attributes_file), file_writer.write_error);
-    if first_address.is_none() {
-        tracing::warn!(
-            "the name of this node on its first link does not resolve; until it does, the first \
-             mount of a shared file system waits"
-        );
-    }
-    let dlm = DlmLink::bind(&paths.dlm_socket(), first_address.or_else(|| core.dlm_address()))
-        .map_err(|e| fatal(format!("cannot listen on {}: {e}", paths.dlm_socket().display())))?;
-    let (remotes, restored) = RemoteLinks::bind(paths, remote_tools).map_err(|e| {
-        fatal(format!("cannot listen on {}: {e}", paths.remotes_socket().display()))
-    })?;
+    let dlm = bind_dlm(paths, links.first_address, &core)?;
+    let (remotes, restored) = RemoteLinks::bind(paths, remote_tools)
+        .map_err(|e| cannot_listen(&paths.remotes_socket(), &e))?;
     for input in restored {
         core.handle(clock.now(), Input::Remote(input), &mut first);
     }
     let components = Components {
-        network: Network::new(me.id, &conf, paths, heartbeats, (peers, peer_inputs)),
-        storage: Storage::new(
-            (log, log_done),
-            files,
-            fencing_file,
-            bootstrap,
-            quorum_memory,
-            ticket_files,
-            paths.cib_dir().join(DECISIONS),
-        ),
+        network: Network::new(me.id, &conf, paths, links.heartbeats, links.peers),
+        storage,
         executor,
         dlm,
         remotes,
@@ -428,7 +522,64 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         rereads: Rereads::new(paths.corosync_conf()),
     };
     let daemon = Daemon::new(core, clock, components);
-    Ok(Started { daemon, first, file_writer: file_writer.thread, lock })
+    Ok(Started { daemon, first, file_writer, lock })
+}
+
+/// Starts the threads that write to the disk. Also returns the one that writes files.
+fn start_storage(
+    paths: &Paths,
+    stored: Stored,
+    bootstrap: Bootstrap,
+    ticket_files: TicketFiles,
+    core: &mut NodeCore,
+) -> Result<(Storage, JoinHandle<()>), Fatal> {
+    let fencing_file = FencingFile::open(&paths.events_dir(), core);
+    let (log_done_sender, log_done) = mpsc::unbounded_channel();
+    let log = log_thread(stored.store, stored.restart, log_done_sender)
+        .map_err(|e| cannot_start("the thread that writes the replicated log", &e))?;
+    let inputs = Inputs::new(paths.pengine_dir());
+    let events = super::event_writer::EventWriter::new(paths.events_dir());
+    let writer = spawn_file_writer(
+        paths.cib_dir(),
+        view_file(paths),
+        attributes_file(paths),
+        events,
+        inputs,
+    )
+    .map_err(|e| cannot_start("the thread that writes files", &e))?;
+    let storage = Storage::new(
+        (log, log_done),
+        (FileQueue::new(writer.sender, attributes_file(paths)), writer.write_error),
+        fencing_file,
+        bootstrap,
+        stored.quorum_memory,
+        ticket_files,
+        paths.cib_dir().join(DECISIONS),
+    );
+    Ok((storage, writer.thread))
+}
+
+fn bind_dlm(
+    paths: &Paths,
+    first_address: Option<IpAddr>,
+    core: &NodeCore,
+) -> Result<DlmLink, Fatal> {
+    if first_address.is_none() {
+        tracing::warn!(
+            "the name of this node on its first link does not resolve; until it does, the first \
+             mount of a shared file system waits"
+        );
+    }
+    DlmLink::bind(&paths.dlm_socket(), first_address.or_else(|| core.dlm_address()))
+        .map_err(|e| cannot_listen(&paths.dlm_socket(), &e))
+}
+
+fn cannot_start(thread: &str, error: &io::Error) -> Fatal {
+    fatal(format!("cannot start {thread}: {error}"))
+}
+
+fn cannot_listen(socket: &Path, error: &io::Error) -> Fatal {
+    fatal(format!("cannot listen on {}: {error}", socket.display()))
 }
 
 /// Creates missing directories with the same owners and modes as Pacemaker's packages.
