@@ -71,7 +71,9 @@ mod tests {
         assert!(admit(0, &document(0), &half, size(&half)).is_ok());
         let refused = admit(size(&half), &half, &large, CONFIGURATION_BYTES_MAX).unwrap_err();
         assert!(
-            refused.message.starts_with("the configuration would have 17 MB, 16 MB are the most"),
+            refused
+                .message
+                .starts_with("the configuration would have 17 MB, and the limit is 16 MB"),
             "{}",
             refused.message
         );

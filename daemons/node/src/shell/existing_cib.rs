@@ -323,7 +323,7 @@ mod tests {
     fn an_empty_file_is_reported_and_the_latest_backup_is_used() {
         let found = examine(directory(&[("cib.xml", "")]).path(), false);
         assert!(found.offer.is_none());
-        assert_eq!(found.remarks, ["cib.xml is empty, and there is no copy that can be read"]);
+        assert_eq!(found.remarks, ["cib.xml is empty, and there is no readable copy"]);
         for files in [&[("cib.xml", "")][..], &[]] {
             let copy = [("cib-0.raw", PACEMAKERS), ("cib.last", "1\n")];
             let found = examine(directory(&[files, &copy].concat()).path(), false);

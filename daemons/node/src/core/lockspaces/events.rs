@@ -130,7 +130,7 @@ fn explain(refusal: &Refusal, me: &str) -> (Text, Remedy) {
     let reboot = || Remedy::manual(format!("Reboot {me}"));
     let (reason, remedy) = match refusal {
         Refusal::FencingDisabled => (
-            "fencing is disabled, and shared storage needs it",
+            "fencing is switched off, and shared storage needs it",
             Remedy::run(
                 "Set up and enable fencing, then try again",
                 ["pcs", "property", "set", "stonith-enabled=true"],

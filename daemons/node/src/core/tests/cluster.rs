@@ -604,7 +604,7 @@ fn a_node_with_a_failed_log_still_communicates_with_the_dc() {
     let id = cluster.tool(at, ToolRequest::Change(stale));
     cluster.run(500);
     let reply = cluster.replies.get(&id).unwrap();
-    assert!(reply.message.contains("do it on another node"), "{reply:?}");
+    assert!(reply.message.contains("run the command on another node"), "{reply:?}");
     let leave = cluster.act(at, Action::Leave { all: false });
     cluster.run(3_000);
     assert_eq!(cluster.code(leave), Some(ExitCode::Ok));
