@@ -339,7 +339,11 @@ fn input_past_a_limit_is_refused_as_a_whole() {
             "a ".repeat(40_000),
             ":1: the line, with its continuations, exceeds the limit of 64 KiB",
         ),
-        ("crm.txt", "node a\nlocation l r rule 1: a eq \0\n".to_owned(), ":2: has a NUL"),
+        (
+            "crm.txt",
+            "node a\nlocation l r rule 1: a eq \0\n".to_owned(),
+            ":2: the file is not text; it contains a NUL",
+        ),
         ("crm.txt", rules, ":1: the result exceeds the limit of 100000 commands"),
     ] {
         home.write(name, &text);

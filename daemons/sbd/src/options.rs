@@ -159,8 +159,8 @@ mod tests {
     fn an_invalid_option_is_named_in_the_error() {
         for (line, words) in [
             ("-d a -d b -d c -d d list", "3 disks"),
-            ("-4 soon create", "-4 soon"),
-            ("-4 0 create", "-4 0"),
+            ("-4 soon create", "-4 needs a number of seconds, not 'soon'"),
+            ("-4 0 create", "not '0'"),
             ("-n", "-n needs"),
             ("-x y", "unknown option -x"),
         ] {

@@ -294,7 +294,10 @@ mod tests {
             send(&disk, &new, "node2", order, "node1").expect("sent");
             for message in [Message::Test, Message::Exit] {
                 let refused = send(&disk, &new, "node2", message, "node3").expect_err("unread");
-                assert!(refused.to_string().contains(&format!("'{order}' of node1")), "{refused}");
+                assert!(
+                    refused.to_string().contains(&format!("'{order}' from node1")),
+                    "{refused}"
+                );
             }
             assert_eq!(mail(&disk, 1).expect("mail").message, Ok(order));
             send(&disk, &new, "node2", Message::Clear, "node1").expect("an operator may");

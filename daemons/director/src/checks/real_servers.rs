@@ -131,7 +131,7 @@ async fn dnsmasq_is_checked_by_name_and_address_over_udp_and_tcp() {
             ("192.0.2.7", Ok(())),
             ("2001:db8::7", Ok(())),
             ("text.example type=TXT", Ok(())),
-            ("text.example type=MX", Err("it answers with error 5")),
+            ("text.example type=MX", Err("the DNS response has the error code 5")),
             ("mail.shop.example", Err("the DNS name mail.shop.example was not found")),
             ("192.0.2.8", Err("the DNS name 8.2.0.192.in-addr.arpa was not found")),
         ] {
