@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use pengine::status::ResourceStatus;
 
+use crate::rows::Row;
+
 /// The number of primitives that use one agent, in total and per node.
 #[derive(Default)]
 struct Tally<'a> {
@@ -11,12 +13,12 @@ struct Tally<'a> {
     by_node: BTreeMap<&'a str, usize>,
 }
 
-/// Returns one bullet line per agent and node. If `with_idle` is `true`, inactive primitives are
+/// Returns one row per agent and node. If `with_idle` is `true`, inactive primitives are
 /// counted too.
-pub(crate) fn lines<'a>(
+pub(crate) fn rows<'a>(
     primitives: impl Iterator<Item = &'a ResourceStatus>,
     with_idle: bool,
-) -> Vec<String> {
+) -> Vec<Row> {
     let mut tallies: BTreeMap<&str, Tally<'_>> = BTreeMap::new();
     for primitive in primitives {
         let tally = tallies.entry(&primitive.agent).or_default();
@@ -25,26 +27,24 @@ pub(crate) fn lines<'a>(
             *tally.by_node.entry(node).or_default() += 1;
         }
     }
-    let mut lines = Vec::new();
+    let mut rows = Vec::new();
     for (agent, tally) in tallies {
         if with_idle && tally.by_node.is_empty() {
-            lines.push(format!("* 0/{}\t({agent}):\tActive", tally.all));
+            rows.push(Row::plain(format!("0/{}\t({agent}):\tActive", tally.all)));
         }
         for (node, count) in tally.by_node {
             let of = if with_idle { format!("/{}", tally.all) } else { String::new() };
-            lines.push(format!("* {count}{of}\t({agent}):\tActive {node}"));
+            rows.push(Row::plain(format!("{count}{of}\t({agent}):\tActive {node}")));
         }
     }
-    lines
+    rows
 }
 
-/// Returns one bullet line per agent for the primitives on one node.
-pub(crate) fn lines_of_node<'a>(
-    primitives: impl Iterator<Item = &'a ResourceStatus>,
-) -> Vec<String> {
+/// Returns one row per agent for the primitives on one node.
+pub(crate) fn rows_of_node<'a>(primitives: impl Iterator<Item = &'a ResourceStatus>) -> Vec<Row> {
     let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
     for primitive in primitives {
         *counts.entry(&primitive.agent).or_default() += 1;
     }
-    counts.into_iter().map(|(agent, n)| format!("* {n}\t({agent}):\tActive ")).collect()
+    counts.into_iter().map(|(agent, n)| Row::plain(format!("{n}\t({agent}):\tActive "))).collect()
 }

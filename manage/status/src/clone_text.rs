@@ -5,8 +5,9 @@ use model::base_id;
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use crate::remote_nodes::{UNKNOWN_ROLE, is_remote};
+use crate::rows::{Row, RowKind};
 use crate::scope::Scope;
-use crate::status_text::{collective_flags, flags, nest, resource_lines};
+use crate::status_text::{collective_flags, flags, resource_row};
 
 /// The way in which a clone instance is displayed.
 enum InstanceDisplay {
@@ -16,16 +17,16 @@ enum InstanceDisplay {
     Hidden,
 }
 
-/// Returns the lines of a clone, with bullets and relative indentation.
-pub(crate) fn lines(
+/// Returns the row of a clone, or `None` if `scope` hides it.
+pub(crate) fn row(
     resource: &ResourceStatus,
     promotable: bool,
     unique: bool,
     status: &Status,
     scope: Scope<'_>,
-) -> Vec<String> {
+) -> Option<Row> {
     if scope.active_only && !resource.active {
-        return Vec::new();
+        return None;
     }
     let mut words = Vec::new();
     if promotable {
@@ -37,7 +38,8 @@ pub(crate) fn lines(
     words.extend(collective_flags(resource));
     let child = resource.children.first().map_or("", |child| base_id(&child.id));
     let (words, about) = (flags(&words), scope.remark(resource));
-    let mut lines = vec![format!("* Clone Set: {} [{child}]{words}{about}:", resource.id)];
+    let title = format!("Clone Set: {} [{child}]{words}{about}", resource.id);
+    let mut rows = Vec::new();
     let (mut promoted, mut started) = (Vec::new(), Vec::new());
     for instance in &resource.children {
         if scope.within(instance).is_none() {
@@ -50,7 +52,7 @@ pub(crate) fn lines(
                 let primitive = instance.kind == ResourceKind::Primitive;
                 let active_only = scope.active_only && !primitive;
                 let scope = Scope { active_only, ..scope };
-                nest(&mut lines, resource_lines(instance, status, scope));
+                rows.extend(resource_row(instance, status, scope));
             }
             InstanceDisplay::Promoted(node) => promoted.push(node),
             InstanceDisplay::Started(node) => started.push(node),
@@ -63,17 +65,15 @@ pub(crate) fn lines(
         nodes.retain(|name| scope.has_node(name));
         if !nodes.is_empty() {
             nodes.sort_by_key(|name| status.nodes.iter().position(|node| node.name == *name));
-            lines.push(format!("  * {role}: [ {} ]", nodes.join(" ")));
+            rows.push(Row::plain(format!("{role}: [ {} ]", nodes.join(" "))));
         }
     }
     let one_by_one = unique || scope.detail;
     if !one_by_one && !scope.active_only && resource.instances_max > listed {
-        inactive(resource, status, scope, &mut lines);
+        rows.extend(inactive(resource, status, scope));
     }
-    if lines.len() == 1 && (scope.active_only || !scope.nodes.is_empty()) {
-        lines.clear();
-    }
-    lines
+    let is_hidden = rows.is_empty() && (scope.active_only || !scope.nodes.is_empty());
+    (!is_hidden).then(|| Row::new(RowKind::Heading, title, rows))
 }
 
 fn instance_display(instance: &ResourceStatus, one_by_one: bool) -> InstanceDisplay {
@@ -109,8 +109,8 @@ fn any(resource: &ResourceStatus, what: &dyn Fn(&ResourceStatus) -> bool) -> boo
     what(resource) || resource.children.iter().any(|child| any(child, what))
 }
 
-/// Appends the nodes that run no instance, grouped by reason.
-fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines: &mut Vec<String>) {
+/// Lists the nodes that run no instance, grouped by reason.
+fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<Row> {
     // Use the clone's target role, or else that of its first instance.
     let instance = resource.children.first();
     let target_role = resource.target_role.as_ref().or_else(|| instance?.target_role.as_ref());
@@ -138,9 +138,10 @@ fn inactive(resource: &ResourceStatus, status: &Status, scope: Scope<'_>, lines:
         }
     }
     lists.sort();
-    for (state, nodes) in lists {
-        lines.push(format!("  * {state}: [ {} ]", nodes.join(" ")));
-    }
+    lists
+        .iter()
+        .map(|(state, nodes)| Row::plain(format!("{state}: [ {} ]", nodes.join(" "))))
+        .collect()
 }
 
 /// Returns `true` if `name`, taken from an operation history, refers to `resource` or one of its

@@ -40,6 +40,7 @@ mod remedies;
 pub mod remote_nodes;
 pub mod result_xml;
 pub mod root_cause;
+mod rows;
 pub mod scope;
 pub mod seen;
 pub mod start_failure;

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use crate::node_text::kind_name;
+use crate::rows::{Row, RowKind, Span, Tone};
 use crate::scope::node_name;
 use crate::seen::ClusterSnapshot;
 use cib::Element;
@@ -130,162 +130,84 @@ pub fn page(
 
 fn sections(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<HtmlNode> {
     let mut pieces = Vec::new();
-    let mut add = |title: &str, items: Vec<HtmlNode>| {
-        // History sections are shown even if they are empty.
-        if !items.is_empty() || monitor_text::HISTORIES.contains(&title) {
-            pieces.push(text_element("h2", title.trim_end_matches(':')));
-            pieces.push(tag("ul", items));
-        }
-    };
-    for (title, lines) in monitor_text::sections(cib, seen, wanted) {
-        match title {
-            "Cluster Summary:" => {
-                let options = if wanted.parts.contains(&Part::Options) {
-                    monitor_text::OPTION_LINES
-                } else {
-                    0
-                };
-                let (lines, options) = lines.split_at(lines.len().saturating_sub(options));
-                add(title, lines.iter().filter_map(|line| summary(line)).collect());
-                let mut options = tree(options, &|_| None);
-                if !options.is_empty() {
-                    let management = if seen.summary.maintenance { "DISABLED" } else { "enabled" };
-                    options.push(text_element("li", format!("Resource management: {management}")));
-                }
-                add("Config Options", options);
-            }
-            "Node List:" => add(title, nodes(&seen.status, &lines, wanted)),
-            "Node Attributes:" => add(title, attributes(cib, &seen.status, wanted)),
-            _ => add(title, tree(&lines, &heading)),
-        }
+    let mut add = |title, items| pieces.extend([text_element("h2", title), tag("ul", items)]);
+    let summary: Vec<HtmlNode> = monitor_text::summary_rows(seen, wanted).map(summary).collect();
+    if !summary.is_empty() {
+        add(monitor_text::SUMMARY_TITLE, summary);
+    }
+    if wanted.parts.contains(&Part::Options) {
+        let mut options = monitor_text::option_rows(cib, seen);
+        let management = if seen.summary.maintenance { "DISABLED" } else { "enabled" };
+        options.push(Row::plain(format!("Resource management: {management}")));
+        add("Config Options", items(&options));
+    }
+    for section in monitor_text::sections(cib, seen, wanted) {
+        let list = match section.part {
+            Part::Nodes => nodes(&seen.status, wanted),
+            Part::Attributes => attributes(cib, &seen.status, wanted),
+            _ => items(&section.rows),
+        };
+        add(section.title, list);
     }
     pieces
 }
 
-/// Converts a line of the summary to HTML. Returns `None` for the maintenance banner, which is
-/// shown with the options instead.
-fn summary(line: &str) -> Option<HtmlNode> {
-    let line = line.strip_prefix("* ")?;
-    let labels = ["Stack: ", "Current DC: ", "Last updated: ", "Last change: "];
-    if let Some(label) = labels.into_iter().find(|label| line.starts_with(label)) {
-        let mut parts = vec![span("bold", label)];
-        let rest = line[label.len()..].trim();
-        match rest.rsplit_once(" partition ") {
-            Some((dc, quorum)) => {
-                let quorum = match quorum.strip_suffix(" quorum") {
-                    Some("WITHOUT") => span("warning", " WITHOUT"),
-                    word => span("", format!(" {}", word.unwrap_or(quorum))),
-                };
-                parts.extend([span("", dc), span("", " partition"), quorum, span("", " quorum")]);
-            }
-            None if rest == "NONE" => parts.push(span("warning", rest)),
-            None => parts.push(span("", rest)),
-        }
-        return Some(tag("li", parts));
-    }
-    // Show the words `DISABLED` and `BLOCKED` in bold.
-    let mut parts = Vec::new();
-    let mut rest = line;
-    for word in ["DISABLED", "BLOCKED"] {
-        if let Some((before, after)) = rest.split_once(word) {
-            parts.extend([span("", before), span("bold", word)]);
-            rest = after;
-        }
-    }
-    parts.push(span("", rest));
-    Some(tag("li", parts))
+fn summary(spans: Vec<Span>) -> HtmlNode {
+    let convert = |part| match part {
+        Span::Plain(text) => span("", text),
+        Span::Value(text) => span("", text.trim()),
+        Span::Bold(text) => span("bold", text),
+        Span::Warning(text) => span("warning", text),
+    };
+    tag("li", spans.into_iter().map(convert).collect())
 }
 
-/// Returns the heading text if the line introduces a resource or a history.
-fn heading(text: &str) -> Option<String> {
-    match text.strip_prefix("Node: ") {
-        Some(node) => Some(node.to_owned()),
-        None => text.strip_suffix(':').map(str::to_owned),
+/// Returns a list item that has a title and a list of its own.
+fn titled(title: impl Into<String>, list: Vec<HtmlNode>) -> HtmlNode {
+    tag("li", vec![text_element("h3", title), tag("ul", list)])
+}
+
+fn items(rows: &[Row]) -> Vec<HtmlNode> {
+    let convert = |row: &Row| match row.kind {
+        RowKind::Indent => items(&row.children),
+        RowKind::Primitive(tone) => vec![tag("li", vec![span(class(tone), &row.text)])],
+        _ if row.children.is_empty() => vec![text_element("li", row.line())],
+        RowKind::Node => vec![titled(format!("{}:", row.text), items(&row.children))],
+        RowKind::Plain | RowKind::Heading => vec![titled(&row.text, items(&row.children))],
+    };
+    rows.iter().flat_map(convert).collect()
+}
+
+fn class(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Ok => "rsc-ok",
+        Tone::FailedOrStopped => "rsc-failed",
+        Tone::FailureIgnored => "rsc-failure-ignored",
+        Tone::Unmanaged => "rsc-managed",
+        Tone::OnSeveralNodes => "rsc-multiple",
     }
 }
 
-/// Converts indented lines to nested lists. A line becomes the heading of the more deeply indented
-/// lines after it.
-fn tree<S: AsRef<str>>(lines: &[S], heading: &impl Fn(&str) -> Option<String>) -> Vec<HtmlNode> {
-    let depth = |line: &str| line.len() - line.trim_start().len();
-    let mut items = Vec::new();
-    let mut at = 0;
-    while let Some(line) = lines.get(at).map(AsRef::as_ref) {
-        at += 1;
-        let rest = &lines[at..];
-        let within = rest.iter().take_while(|next| depth(next.as_ref()) > depth(line)).count();
-        let below = &rest[..within];
-        at += within;
-        let text = line.trim_start();
-        let text = text.strip_prefix("* ").unwrap_or(text);
-        if text.is_empty() {
-            continue;
-        }
-        items.push(if below.is_empty() {
-            item(text)
-        } else {
-            let title = heading(text).unwrap_or_else(|| text.to_owned());
-            tag("li", vec![text_element("h3", title), tag("ul", tree(below, heading))])
-        });
-    }
-    items
-}
-
-fn item(text: &str) -> HtmlNode {
-    match state_class(text) {
-        Some(class) => tag("li", vec![span(class, text)]),
-        None => text_element("li", text),
-    }
-}
-
-/// Returns the CSS class for a primitive's line, which has the form `NAME (AGENT): STATE …`.
-/// Returns `None` for other lines.
-fn state_class(line: &str) -> Option<&'static str> {
-    let (_, state) = line.split_once("):\t ")?;
-    let state = state.strip_prefix("ORPHANED ").unwrap_or(state);
-    let flags = state.find('(').map_or("", |at| &state[at..]);
-    Some(if state.starts_with("FAILED") || flags.contains("blocked") {
-        if flags.contains("failure ignored") { "rsc-failure-ignored" } else { "rsc-failed" }
-    } else if flags.contains("unmanaged") || flags.contains("maintenance") {
-        "rsc-managed"
-    } else if state.starts_with("Stopped") {
-        "rsc-failed"
-    } else if state.contains("[ ") {
-        "rsc-multiple"
-    } else {
-        "rsc-ok"
-    })
-}
-
-/// Renders the node list. The resources of each node are taken from `lines`, the text output of the
-/// same section.
-fn nodes(status: &Status, lines: &[String], wanted: &DisplayOptions) -> Vec<HtmlNode> {
-    let shown = |node: &&NodeStatus| wanted.scope().has_node(&node.name);
+fn nodes(status: &Status, wanted: &DisplayOptions) -> Vec<HtmlNode> {
+    let title = |node| format!("{}:", node_name(node, wanted.detail));
     if !wanted.by_node {
-        let item = |node: &NodeStatus| {
-            let mut parts = vec![span("bold", format!("{}:", node_name(node, wanted.detail)))];
+        let item = |node| {
+            let mut parts = vec![span("bold", title(node))];
             parts.extend(state(node, wanted.detail));
             tag("li", parts)
         };
-        return status.nodes.iter().filter(shown).map(item).collect();
+        let shown = status.nodes.iter().filter(|node| wanted.scope().has_node(&node.name));
+        return shown.map(item).collect();
     }
-    let mut items = Vec::new();
-    for node in status.nodes.iter().filter(shown) {
-        let name = node_name(node, wanted.detail);
-        let head = format!("* {} {name}: ", kind_name(node.kind));
-        let Some(at) = lines.iter().position(|line| line.starts_with(&head)) else { continue };
-        let below = lines[at + 1..].iter().take_while(|line| line.starts_with(' '));
-        let below: Vec<&String> = below.collect();
+    let item = |(node, resources): (_, Row)| {
         let mut parts = vec![text_element("span", "Status:")];
         parts.extend(state(node, wanted.detail));
-        // Show the node's resources only if there are lines besides the `Resources:` heading.
-        if below.len() > 1 {
-            parts.extend(tree(&below, &heading));
+        if !resources.children.is_empty() {
+            parts.extend(items(&[resources]));
         }
-        let list = tag("ul", vec![tag("li", parts)]);
-        items.push(tag("li", vec![text_element("h3", format!("{name}:")), list]));
-    }
-    items
+        titled(title(node), vec![tag("li", parts)])
+    };
+    monitor_text::resources_by_node(status, wanted.scope()).map(item).collect()
 }
 
 /// Renders the state of a node.
@@ -323,68 +245,66 @@ fn state(node: &NodeStatus, detail: bool) -> Vec<HtmlNode> {
 }
 
 fn attributes(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Vec<HtmlNode> {
-    let shown = |node: &&NodeStatus| node.online && wanted.scope().has_node(&node.name);
-    let mut items = Vec::new();
-    for node in status.nodes.iter().filter(shown) {
-        let one = |attribute: &facts::Attribute<'_>| {
-            let text = format!("{}: {}", attribute.name, attribute.value);
-            let Some(expected) = attribute.expected else { return text_element("li", text) };
-            let value = attribute.value.parse::<i64>().unwrap_or(0);
-            let mut parts = vec![text_element("span", text)];
-            if value <= 0 {
-                parts.push(span("bold", " (connectivity is lost)"));
-            } else if value < expected {
-                let words = format!(" (connectivity is degraded -- expected {expected})");
-                parts.push(span("bold", words));
-            }
-            tag("li", parts)
-        };
-        let list: Vec<HtmlNode> = facts::attributes(cib, node).iter().map(one).collect();
-        if !list.is_empty() {
-            let head = text_element("h3", format!("{}:", node_name(node, wanted.detail)));
-            items.push(tag("li", vec![head, tag("ul", list)]));
+    let item = |attribute: &facts::Attribute<'_>| {
+        let text = format!("{}: {}", attribute.name, attribute.value);
+        let Some(expected) = attribute.expected else { return text_element("li", text) };
+        let value = attribute.value.parse::<i64>().unwrap_or(0);
+        let mut parts = vec![text_element("span", text)];
+        if value <= 0 {
+            parts.push(span("bold", " (connectivity is lost)"));
+        } else if value < expected {
+            parts.push(span("bold", format!(" (connectivity is degraded -- expected {expected})")));
         }
-    }
-    items
+        tag("li", parts)
+    };
+    let nodes = monitor_text::attributes_by_node(cib, status, wanted);
+    nodes.map(|(name, all)| titled(format!("{name}:"), all.iter().map(item).collect())).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{heading, state_class, tree};
+    use pengine::status::ResourceStatus;
+
+    use super::*;
 
     #[test]
-    fn lists_are_nested_as_lines_are_indented() {
-        let lines = ["* a\t(x:y):\t Started n", "* Group: g:", "  * b", "  * c"];
+    fn lists_are_nested_as_their_rows_are() {
+        let rows = [
+            Row::new(RowKind::Primitive(Tone::Ok), "a", Vec::new()),
+            Row::new(RowKind::Heading, "Group: g", vec![Row::plain("b"), Row::plain("c")]),
+        ];
         let mut out = String::new();
-        for piece in tree(&lines, &heading) {
+        for piece in items(&rows) {
             piece.write(&mut out);
             out.push('\n');
         }
         assert_eq!(
             out,
-            "<li><span class=\"rsc-ok\">a\t(x:y):\t Started n</span></li>\n\
+            "<li><span class=\"rsc-ok\">a</span></li>\n\
              <li>\n<h3>Group: g</h3>\n<ul>\n<li>b</li>\n<li>c</li>\n</ul>\n</li>\n"
         );
     }
 
     #[test]
-    fn a_line_is_coloured_by_its_resource_state() {
-        for (state, class) in [
-            ("Started n", Some("rsc-ok")),
-            ("Stopped (disabled)", Some("rsc-failed")),
-            ("FAILED n (blocked)", Some("rsc-failed")),
-            ("FAILED n (failure ignored)", Some("rsc-failure-ignored")),
-            ("Started n (unmanaged)", Some("rsc-managed")),
-            ("Started [ n m ]", Some("rsc-multiple")),
-            ("ORPHANED Stopped", Some("rsc-failed")),
+    fn a_resource_is_coloured_by_its_state() {
+        let document = r#"<cib><configuration><resources>
+            <primitive id="r" class="ocf" provider="heartbeat" type="Dummy"/>
+            </resources></configuration><status/></cib>"#;
+        let stopped = facts::seen(&cib::parse(document).unwrap()).status.resources.remove(0);
+        let started = ResourceStatus { role: "Started".into(), ..stopped.clone() };
+        let failed = ResourceStatus { failed: true, ..started.clone() };
+        for (resource, expected) in [
+            (stopped, "rsc-failed"),
+            (ResourceStatus { blocked: true, ..failed.clone() }, "rsc-failed"),
+            (ResourceStatus { failure_ignored: true, ..failed }, "rsc-failure-ignored"),
+            (ResourceStatus { managed: false, ..started.clone() }, "rsc-managed"),
+            (
+                ResourceStatus { nodes: vec!["n".into(), "m".into()], ..started.clone() },
+                "rsc-multiple",
+            ),
+            (started, "rsc-ok"),
         ] {
-            assert_eq!(
-                state_class(&format!("r\t(ocf:heartbeat:Dummy):\t {state}")),
-                class,
-                "{state}"
-            );
+            assert_eq!(class(Tone::of(&resource, true)), expected, "{resource:?}");
         }
-        assert_eq!(state_class("Started: [ n m ]"), None);
-        assert_eq!(state_class("2\t(ocf:heartbeat:Dummy):\tActive n"), None);
     }
 }

@@ -5,18 +5,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::failures::{FailedAction, failure_time};
 use crate::fencings::{self, Fencing, Outcome, Resolution};
 use crate::node_text::{kind_name, node_lines, node_state};
+use crate::rows::{self, Row, RowKind, Span};
 use crate::scope::{Scope, node_name};
 use crate::seen::ClusterSnapshot;
 use crate::status_text as lists;
 use cib::Element;
 use model::OcfCode;
-use pengine::status::Status;
+use pengine::status::{NodeStatus, Status};
 
-use crate::summary_text::{self, Topic};
+use crate::summary_text;
 
 use crate::facts::{self as facts, HistoryFilter};
 
-/// A section of the `crm_mon` output.
+/// A part of the `crm_mon` output. The parts are shown in this order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
     Stack,
@@ -114,9 +115,21 @@ pub fn screen(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) ->
     screen_with_warnings(cib, seen, wanted, &[])
 }
 
-/// The titles of the sections that describe the cluster and its nodes.
-const SUMMARY_TITLE: &str = "Cluster Summary:";
-const NODES_TITLE: &str = "Node List:";
+/// A list below the cluster summary.
+pub(crate) struct Section {
+    pub(crate) part: Part,
+    pub(crate) title: &'static str,
+    pub(crate) rows: Vec<Row>,
+}
+
+impl Section {
+    /// Returns `true` if the section has rows, or is a history, which is shown even if it is empty.
+    fn is_shown(&self) -> bool {
+        !self.rows.is_empty() || matches!(self.part, Part::FailCounts | Part::Operations)
+    }
+}
+
+pub(crate) const SUMMARY_TITLE: &str = "Cluster Summary";
 
 /// Renders the selected sections as text, with `warnings` in a section after the nodes.
 ///
@@ -128,34 +141,25 @@ pub fn screen_with_warnings(
     wanted: &DisplayOptions,
     warnings: &[String],
 ) -> String {
-    let mut all = sections(cib, seen, wanted);
-    if !warnings.is_empty() {
-        let place = all
-            .iter()
-            .take_while(|(title, _)| [SUMMARY_TITLE, NODES_TITLE].contains(title))
-            .count();
-        all.insert(place, ("Warnings:", bulleted(warnings.to_vec())));
-    }
+    let sections = sections(cib, seen, wanted);
+    let (nodes, others) =
+        sections.split_at(sections.partition_point(|one| one.part == Part::Nodes));
+    let warnings: Vec<Row> = warnings.iter().map(Row::plain).collect();
+    let with_lines = |section: &Section| (section.title, rows::lines(&section.rows));
+    let all = (Some((SUMMARY_TITLE, summary_lines(cib, seen, wanted))).into_iter())
+        .filter(|(_, lines)| !lines.is_empty())
+        .chain(nodes.iter().map(with_lines))
+        .chain((!warnings.is_empty()).then(|| ("Warnings", rows::lines(&warnings))))
+        .chain(others.iter().map(with_lines));
     let mut out = String::new();
     for (title, lines) in all {
-        if !out.is_empty() {
-            out.push('\n');
-        }
-        out.push_str(title);
-        out.push('\n');
+        out.extend([if out.is_empty() { "" } else { "\n" }, title, ":\n"]);
         for line in lines {
-            if !line.is_empty() {
-                out.push_str("  ");
-                out.push_str(&line);
-            }
-            out.push('\n');
+            out.extend([if line.is_empty() { "" } else { "  " }, &line, "\n"]);
         }
     }
     out
 }
-
-/// The titles of the history sections, which are shown even if they are empty.
-pub const HISTORIES: [&str; 2] = ["Migration Summary:", "Operations:"];
 
 /// Returns the attribute and failure sections that `crm_simulate` prints below its lists.
 pub fn details(
@@ -163,86 +167,66 @@ pub fn details(
     status: &Status,
     shows_attributes: bool,
     shows_failures: bool,
-) -> Vec<(&'static str, Vec<String>)> {
+) -> Vec<(String, Vec<String>)> {
     let wanted = DisplayOptions::default();
-    let mut sections = Vec::new();
-    if shows_attributes {
-        sections.push(("Node Attributes:", attributes(cib, status, &wanted)));
-    }
+    let mut sections = Vec::from_iter(shows_attributes.then(|| attributes(cib, status, &wanted)));
     if shows_failures {
-        let counts = fail_counts(cib, status, &wanted);
-        sections.extend(counts.map(|lines| ("Migration Summary:", lines)));
-        let failed = failures(status, wanted.scope());
-        sections.push(("Failed Resource Actions:", summary_text::failures(&failed, true)));
+        sections.extend(history(cib, status, &wanted, Part::FailCounts));
+        sections.push(failure_section(&failures(status, wanted.scope()), true));
     }
-    sections.retain(|(title, lines)| !lines.is_empty() || HISTORIES.contains(title));
-    sections
+    let shown = sections.into_iter().filter(Section::is_shown);
+    shown.map(|section| (format!("{}:", section.title), rows::lines(&section.rows))).collect()
 }
 
-/// Returns the title and lines of each selected section.
-pub fn sections(
+/// Returns the selected sections that follow the summary.
+pub(crate) fn sections(
     cib: &Element,
     seen: &ClusterSnapshot,
     wanted: &DisplayOptions,
-) -> Vec<(&'static str, Vec<String>)> {
+) -> Vec<Section> {
     let (status, scope) = (&seen.status, wanted.scope());
-    let has = |part| wanted.parts.contains(&part);
-    let mut sections: Vec<(&'static str, Vec<String>)> =
-        vec![(SUMMARY_TITLE, summary(cib, seen, wanted))];
-    if has(Part::Nodes) {
-        let lines = if wanted.by_node {
-            nodes_with_resources(status, wanted)
-        } else {
-            bulleted(node_lines(status, scope))
+    let section = |part: Part| {
+        let fencings = |outcome| {
+            let shown = fencings::with_outcome(&seen.fencings, outcome).into_iter();
+            let shown = shown.filter(|fencing| scope.has_node(&fencing.target));
+            shown.map(|fencing| fencing_row(fencing, seen)).collect()
         };
-        sections.push((NODES_TITLE, lines));
-    }
-    if has(Part::Resources) {
-        sections.extend(resources(status, wanted));
-    }
-    if has(Part::Attributes) {
-        sections.push(("Node Attributes:", attributes(cib, status, wanted)));
-    }
-    if has(Part::Operations) {
-        sections.extend(operations(cib, status, wanted).map(|lines| ("Operations:", lines)));
-    } else if has(Part::FailCounts) {
-        let counts = fail_counts(cib, status, wanted);
-        sections.extend(counts.map(|lines| ("Migration Summary:", lines)));
-    }
-    if has(Part::Failures) {
-        // Show the time at which each operation ended, except in two cases. The detailed form
-        // labels the time `last-rc-change`, and the output for a CIB file must match Pacemaker's.
-        let failed = match seen.is_live && !wanted.detail {
-            true => failures_at_their_end(status, scope),
-            false => failures(status, scope),
+        let (title, rows) = match part {
+            Part::Stack
+            | Part::Dc
+            | Part::Times
+            | Part::Counts
+            | Part::Options
+            | Part::Maintenance => return None,
+            Part::Nodes => ("Node List", nodes(status, wanted)),
+            Part::Resources => resources(status, wanted)?,
+            Part::Attributes => return Some(attributes(cib, status, wanted)),
+            Part::FailCounts if wanted.parts.contains(&Part::Operations) => return None,
+            Part::FailCounts | Part::Operations => return history(cib, status, wanted, part),
+            Part::Failures => {
+                // Show the time at which each operation ended, except in two cases. The detailed
+                // form labels the time `last-rc-change`, and the output for a CIB file must match
+                // Pacemaker's.
+                let failed = match seen.is_live && !wanted.detail {
+                    true => failures_at_their_end(status, scope),
+                    false => failures(status, scope),
+                };
+                return Some(failure_section(&failed, wanted.detail));
+            }
+            Part::FailedFencings => ("Failed Fencing Actions", fencings(Outcome::Failed)),
+            Part::PendingFencings => ("Pending Fencing Actions", fencings(Outcome::Pending)),
+            Part::Fencings => ("Fencing History", fencings(Outcome::Done)),
+            Part::Tickets => ("Tickets", tickets(seen)),
+            Part::Bans => ("Negative Location Constraints", bans(status, wanted)),
         };
-        let lines = summary_text::failures(&failed, wanted.detail);
-        sections.push(("Failed Resource Actions:", lines));
-    }
-    for (part, title, outcome) in [
-        (Part::FailedFencings, "Failed Fencing Actions:", Outcome::Failed),
-        (Part::PendingFencings, "Pending Fencing Actions:", Outcome::Pending),
-        (Part::Fencings, "Fencing History:", Outcome::Done),
-    ] {
-        if has(part) {
-            let shown = fencings::with_outcome(&seen.fencings, outcome);
-            let shown = shown.iter().filter(|fencing| scope.has_node(&fencing.target));
-            sections
-                .push((title, shown.flat_map(|fencing| fencing_lines(fencing, seen)).collect()));
-        }
-    }
-    if has(Part::Tickets) {
-        sections.push(("Tickets:", tickets(seen)));
-    }
-    if has(Part::Bans) {
-        sections.push(("Negative Location Constraints:", bans(status, wanted)));
-    }
-    sections.retain(|(title, lines)| !lines.is_empty() || HISTORIES.contains(title));
-    sections
+        Some(Section { part, title, rows })
+    };
+    wanted.parts.iter().copied().filter_map(section).filter(Section::is_shown).collect()
 }
 
-fn bulleted(lines: Vec<String>) -> Vec<String> {
-    lines.into_iter().map(|line| format!("* {line}")).collect()
+fn failure_section(failed: &[FailedAction], detail: bool) -> Section {
+    let rows = summary_text::failures(failed, detail);
+    Section { part: Part::Failures, title: "Failed Resource Actions", rows }
 }
 
 /// Returns the failed operations that match `scope`.
@@ -265,109 +249,123 @@ fn failures_at_their_end(status: &Status, scope: Scope<'_>) -> Vec<FailedAction>
     failed.filter(|one| scope.has_node(&one.node) && scope.has_resource(&one.resource)).collect()
 }
 
-/// Returns the line of a fencing. Adds a note if the fencing failed but no longer matters.
-fn fencing_lines(fencing: &Fencing, seen: &ClusterSnapshot) -> Vec<String> {
-    let mut lines = vec![format!("* {}", fencing.line())];
-    if fencing.outcome == Outcome::Failed
-        && let Some(resolution) = Resolution::of(fencing, seen)
-    {
-        let (reason, remedy) =
-            (resolution.describe(&fencing.target), Resolution::remedy(&fencing.target));
-        lines.push(format!("  * This is over: {reason}. {remedy}"));
-    }
-    lines
+/// Returns the row of a fencing. Adds a note if the fencing failed but no longer matters.
+fn fencing_row(fencing: &Fencing, seen: &ClusterSnapshot) -> Row {
+    let (target, has_failed) = (&fencing.target, fencing.outcome == Outcome::Failed);
+    let note = has_failed.then(|| Resolution::of(fencing, seen)).flatten().map(|resolution| {
+        let (reason, remedy) = (resolution.describe(target), Resolution::remedy(target));
+        Row::plain(format!("This is over: {reason}. {remedy}"))
+    });
+    Row::new(RowKind::Plain, fencing.line(), Vec::from_iter(note))
 }
 
-/// The number of lines that `Part::Options` adds to the end of the summary.
-pub const OPTION_LINES: usize = 3;
+/// Returns the selected rows of the summary, without the maintenance banner and the options.
+pub(crate) fn summary_rows(
+    seen: &ClusterSnapshot,
+    wanted: &DisplayOptions,
+) -> impl Iterator<Item = Vec<Span>> {
+    let rows = summary_text::summary_rows(&seen.summary, wanted.detail).into_iter();
+    rows.filter_map(|(part, spans)| wanted.parts.contains(&part).then_some(spans))
+}
 
-fn summary(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<String> {
-    let part_of = |topic: &Topic| match topic {
-        Topic::Stack => Part::Stack,
-        Topic::Dc => Part::Dc,
-        Topic::Times => Part::Times,
-        Topic::Counts => Part::Counts,
-        Topic::Maintenance => Part::Maintenance,
-    };
-    let mut lines: Vec<String> = summary_text::summary(&seen.summary, wanted.detail)
-        .into_iter()
-        .filter_map(|(topic, line)| wanted.parts.contains(&part_of(&topic)).then_some(line))
-        .collect();
+fn summary_lines(cib: &Element, seen: &ClusterSnapshot, wanted: &DisplayOptions) -> Vec<String> {
+    let mut lines: Vec<String> =
+        summary_rows(seen, wanted).map(|spans| summary_text::summary_line(&spans)).collect();
+    if seen.summary.maintenance && wanted.parts.contains(&Part::Maintenance) {
+        lines.extend(summary_text::MAINTENANCE_BANNER.map(str::to_owned));
+    }
     if wanted.parts.contains(&Part::Options) {
-        let property = |name| crate::summary::property(cib, name);
-        let fencing = if seen.summary.fencing { "enabled" } else { "disabled" };
-        let symmetric = property("symmetric-cluster").is_none_or(model::is_true);
-        let policy = match property("no-quorum-policy") {
-            Some("freeze") => "Freeze resources",
-            Some("ignore") => "Ignore",
-            Some("demote") => "Demote promotable resources and stop all other resources",
-            Some("suicide" | "fence") => "Suicide",
-            _ => "Stop ALL resources",
-        };
-        lines.push(format!("* STONITH of failed nodes {fencing}"));
-        lines.push(format!("* Cluster is {}", if symmetric { "symmetric" } else { "asymmetric" }));
-        lines.push(format!("* No quorum policy: {policy}"));
+        lines.extend(rows::lines(&option_rows(cib, seen)));
     }
     lines
 }
 
-fn resources(status: &Status, wanted: &DisplayOptions) -> Option<(&'static str, Vec<String>)> {
-    let (title, what, mut lines) = if wanted.by_node {
-        if !wanted.inactive {
-            return None;
+pub(crate) fn option_rows(cib: &Element, seen: &ClusterSnapshot) -> Vec<Row> {
+    let property = |name| crate::summary::property(cib, name);
+    let fencing = if seen.summary.fencing { "enabled" } else { "disabled" };
+    let symmetric = property("symmetric-cluster").is_none_or(model::is_true);
+    let policy = match property("no-quorum-policy") {
+        Some("freeze") => "Freeze resources",
+        Some("ignore") => "Ignore",
+        Some("demote") => "Demote promotable resources and stop all other resources",
+        Some("suicide" | "fence") => "Suicide",
+        _ => "Stop ALL resources",
+    };
+    vec![
+        Row::plain(format!("STONITH of failed nodes {fencing}")),
+        Row::plain(format!("Cluster is {}", if symmetric { "symmetric" } else { "asymmetric" })),
+        Row::plain(format!("No quorum policy: {policy}")),
+    ]
+}
+
+fn resources(status: &Status, wanted: &DisplayOptions) -> Option<(&'static str, Vec<Row>)> {
+    let scope = wanted.scope();
+    let (title, none, rows) = match (wanted.by_node, wanted.inactive) {
+        (true, false) => return None,
+        (true, true) => (
+            "Inactive Resources",
+            "No inactive resources",
+            lists::inactive_resource_rows(status, scope),
+        ),
+        (false, true) => {
+            ("Full List of Resources", "No resources", lists::all_resource_rows(status, scope))
         }
-        let lines = lists::inactive_resource_lines(status, wanted.scope());
-        ("Inactive Resources:", "inactive resources", lines)
-    } else {
-        let lines = lists::all_resource_lines(status, wanted.scope());
-        match wanted.inactive {
-            true => ("Full List of Resources:", "resources", lines),
-            false => ("Active Resources:", "active resources", lines),
+        (false, false) => {
+            ("Active Resources", "No active resources", lists::all_resource_rows(status, scope))
         }
     };
-    if lines.is_empty() {
-        lines.push(format!("* No {what}"));
-    }
-    Some((title, lines))
+    Some((title, if rows.is_empty() { vec![Row::plain(none)] } else { rows }))
 }
 
-fn nodes_with_resources(status: &Status, wanted: &DisplayOptions) -> Vec<String> {
-    let scope = wanted.scope();
-    let mut lines = Vec::new();
-    for node in status.nodes.iter().filter(|node| scope.has_node(&node.name)) {
-        let here = lists::lines_on_node(node, status, scope);
-        if scope.brief && here.is_empty() {
-            continue;
-        }
+fn nodes(status: &Status, wanted: &DisplayOptions) -> Vec<Row> {
+    if !wanted.by_node {
+        return node_lines(status, wanted.scope()).into_iter().map(Row::plain).collect();
+    }
+    let row = |(node, resources): (&NodeStatus, Row)| {
         let (kind, name) = (kind_name(node.kind), node_name(node, wanted.detail));
-        lines.push(format!("* {kind} {name}: {}:", node_state(node, wanted.detail)));
-        lines.push("  * Resources:".to_owned());
-        lines.extend(here.into_iter().map(|line| format!("    {line}")));
-    }
-    lines
+        let title = format!("{kind} {name}: {}", node_state(node, wanted.detail));
+        Row::new(RowKind::Heading, title, vec![resources])
+    };
+    resources_by_node(status, wanted.scope()).map(row).collect()
 }
 
-/// Returns the heading line for a node.
-fn node_heading(status: &Status, name: &str, wanted: &DisplayOptions) -> String {
+/// Returns each selected node, with the row that lists its resources.
+pub(crate) fn resources_by_node<'a>(
+    status: &'a Status,
+    scope: Scope<'_>,
+) -> impl Iterator<Item = (&'a NodeStatus, Row)> {
+    status.nodes.iter().filter(move |node| scope.has_node(&node.name)).filter_map(move |node| {
+        let rows = lists::rows_on_node(node, status, scope);
+        (!scope.brief || !rows.is_empty())
+            .then(|| (node, Row::new(RowKind::Heading, "Resources", rows)))
+    })
+}
+
+/// Returns a node's name as it is shown, which can include its ID.
+fn shown_name(status: &Status, name: &str, wanted: &DisplayOptions) -> String {
     let node = status.nodes.iter().find(|node| node.name == name);
-    let shown = node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail));
-    format!("* Node: {shown}:")
+    node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail))
 }
 
-fn attributes(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Vec<String> {
-    let mut lines = Vec::new();
-    let shown = status.nodes.iter().filter(|node| wanted.scope().has_node(&node.name));
-    for node in shown.filter(|node| node.online) {
-        let attributes = facts::attributes(cib, node);
-        if !attributes.is_empty() {
-            lines.push(node_heading(status, &node.name, wanted));
-        }
-        lines.extend(attributes.iter().map(|attribute| {
-            let (name, value) = (attribute.name, attribute.value);
-            format!("  * {name:<32}\t: {value:<10}{}", attribute.remark())
-        }));
-    }
-    lines
+/// Returns the shown name and the attributes of each selected node that is online and has any.
+pub(crate) fn attributes_by_node<'a>(
+    cib: &'a Element,
+    status: &'a Status,
+    wanted: &DisplayOptions,
+) -> impl Iterator<Item = (String, Vec<facts::Attribute<'a>>)> {
+    let shown =
+        status.nodes.iter().filter(|node| node.online && wanted.scope().has_node(&node.name));
+    let all = shown.map(|node| (node_name(node, wanted.detail), facts::attributes(cib, node)));
+    all.filter(|(_, attributes)| !attributes.is_empty())
+}
+
+fn attributes(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Section {
+    let row = |one: &facts::Attribute<'_>| {
+        Row::plain(format!("{:<32}\t: {:<10}{}", one.name, one.value, one.remark()))
+    };
+    let rows = attributes_by_node(cib, status, wanted)
+        .map(|(name, all)| Row::new(RowKind::Node, name, all.iter().map(row).collect()));
+    Section { part: Part::Attributes, title: "Node Attributes", rows: rows.collect() }
 }
 
 fn headline(resource: &facts::ResourceHistory<'_>) -> String {
@@ -379,19 +377,24 @@ fn headline(resource: &facts::ResourceHistory<'_>) -> String {
     format!("{}:{orphan} migration-threshold={}{count}{last}", resource.id, resource.threshold)
 }
 
-fn operations(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Option<Vec<String>> {
-    let mut lines = Vec::new();
-    let shown = HistoryFilter { scope: wanted.scope(), failed_only: false };
-    for node in facts::histories(cib, status, &shown)? {
-        lines.push(node_heading(status, &node.name, wanted));
-        for resource in &node.resources {
-            lines.push(format!("  * {}:", headline(resource)));
-            for operation in &resource.operations {
-                lines.push(format!("    * {}", operation_line(operation, wanted.timing)));
-            }
+/// Returns the section of all operations, or of the fail counts, as `part` selects.
+fn history(cib: &Element, status: &Status, wanted: &DisplayOptions, part: Part) -> Option<Section> {
+    let failed_only = part == Part::FailCounts;
+    let row = |resource: &facts::ResourceHistory<'_>| {
+        if failed_only {
+            return Row::plain(headline(resource));
         }
-    }
-    Some(lines)
+        let operations = resource.operations.iter().map(|one| operation_line(one, wanted.timing));
+        Row::new(RowKind::Heading, headline(resource), operations.map(Row::plain).collect())
+    };
+    let nodes =
+        facts::histories(cib, status, &HistoryFilter { scope: wanted.scope(), failed_only })?;
+    let rows = nodes.iter().map(|node| {
+        let name = shown_name(status, &node.name, wanted);
+        Row::new(RowKind::Node, name, node.resources.iter().map(row).collect())
+    });
+    let title = if failed_only { "Migration Summary" } else { "Operations" };
+    Some(Section { part, title, rows: rows.collect() })
 }
 
 fn operation_line(operation: &Element, timing: bool) -> String {
@@ -414,17 +417,7 @@ fn operation_line(operation: &Element, timing: bool) -> String {
     format!("({}) {}{colon}{}", get("call-id"), facts::task(operation), words.join(" "))
 }
 
-fn fail_counts(cib: &Element, status: &Status, wanted: &DisplayOptions) -> Option<Vec<String>> {
-    let mut lines = Vec::new();
-    let shown = HistoryFilter { scope: wanted.scope(), failed_only: true };
-    for node in facts::histories(cib, status, &shown)? {
-        lines.push(node_heading(status, &node.name, wanted));
-        lines.extend(node.resources.iter().map(|resource| format!("  * {}", headline(resource))));
-    }
-    Some(lines)
-}
-
-fn tickets(seen: &ClusterSnapshot) -> Vec<String> {
+fn tickets(seen: &ClusterSnapshot) -> Vec<Row> {
     seen.tickets
         .iter()
         .map(|ticket| {
@@ -434,24 +427,22 @@ fn tickets(seen: &ClusterSnapshot) -> Vec<String> {
             let last = last.map(|at| format!(" last-granted=\"{at}\"")).unwrap_or_default();
             // For a CIB file, match Pacemaker's output.
             let holder = seen.is_live.then(|| format!(" - {}", ticket.summary()));
-            format!("* {}: {granted}{standby}{last}{}", ticket.id, holder.unwrap_or_default())
+            format!("{}: {granted}{standby}{last}{}", ticket.id, holder.unwrap_or_default())
         })
+        .map(Row::plain)
         .collect()
 }
 
-fn bans(status: &Status, wanted: &DisplayOptions) -> Vec<String> {
-    let named = |name: &str| {
-        let node = status.nodes.iter().find(|node| node.name == name);
-        node.map_or_else(|| name.to_owned(), |node| node_name(node, wanted.detail))
-    };
+fn bans(status: &Status, wanted: &DisplayOptions) -> Vec<Row> {
     status
         .bans
         .iter()
         .filter(|ban| wanted.scope().has_ban(status, ban) && ban.id.starts_with(&wanted.ban_prefix))
         .map(|ban| {
             let role = if ban.promoted_only { "as Promoted " } else { "" };
-            let node = named(&ban.node);
-            format!("* {}\tprevents {} from running {role}on {node}", ban.id, ban.resource)
+            let node = shown_name(status, &ban.node, wanted);
+            format!("{}\tprevents {} from running {role}on {node}", ban.id, ban.resource)
         })
+        .map(Row::plain)
         .collect()
 }

@@ -5,6 +5,7 @@ use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 use crate::brief_text;
 use crate::node_text::node_lines;
 use crate::remote_nodes::UNKNOWN_ROLE;
+use crate::rows::{self, Row, RowKind, Tone};
 use crate::scope::Scope;
 
 /// Returns the node and resource lists, indented as in `crm_simulate`.
@@ -43,43 +44,35 @@ fn is_listed(resource: &ResourceStatus) -> bool {
 
 /// Returns the bullet lines of all resources.
 pub fn all_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
-    let listed = listed(status);
-    let counted =
-        |resource: &ResourceStatus| scope.brief && resource.kind == ResourceKind::Primitive;
-    let mut lines = Vec::new();
-    if scope.brief {
-        let primitives = listed
-            .clone()
-            .filter(|resource| counted(resource) && scope.within(resource).is_some())
-            .filter(|resource| resource.active || !scope.active_only);
-        lines.extend(brief_text::lines(primitives, !scope.active_only));
-    }
-    for resource in listed.filter(|resource| !counted(resource) && scope.has_top_level(resource)) {
-        lines.extend(resource_lines(resource, status, scope));
-    }
-    lines
+    rows::lines(&all_resource_rows(status, scope))
 }
 
-/// Returns the bullet lines of the resources that are not fully active.
-pub fn inactive_resource_lines(status: &Status, scope: Scope<'_>) -> Vec<String> {
-    let idle = status.resources.iter().filter(|one| is_listed(one) && !one.fully_active);
-    let shown = idle.filter(|resource| scope.has_top_level(resource));
-    shown.flat_map(|resource| resource_lines(resource, status, scope)).collect()
+pub(crate) fn all_resource_rows(status: &Status, scope: Scope<'_>) -> Vec<Row> {
+    let (counted, others): (Vec<_>, Vec<_>) =
+        listed(status).partition(|one| scope.brief && one.kind == ResourceKind::Primitive);
+    let counted = counted
+        .into_iter()
+        .filter(|one| scope.within(one).is_some() && (one.active || !scope.active_only));
+    let mut rows = brief_text::rows(counted, !scope.active_only);
+    let others = others.into_iter().filter(|resource| scope.has_top_level(resource));
+    rows.extend(others.filter_map(|resource| resource_row(resource, status, scope)));
+    rows
 }
 
-/// Returns the bullet lines of the resources that are active on `node`, without the node's name.
-pub fn lines_on_node(node: &NodeStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
+/// Returns the rows of the resources that are not fully active.
+pub(crate) fn inactive_resource_rows(status: &Status, scope: Scope<'_>) -> Vec<Row> {
+    let shown = listed(status).filter(|one| !one.fully_active && scope.has_top_level(one));
+    shown.filter_map(|resource| resource_row(resource, status, scope)).collect()
+}
+
+/// Returns the rows of the resources that are active on `node`, without the node's name.
+pub(crate) fn rows_on_node(node: &NodeStatus, status: &Status, scope: Scope<'_>) -> Vec<Row> {
     let found = primitives_on_node(node, status, scope).into_iter();
     if scope.brief {
-        return brief_text::lines_of_node(found.filter(|resource| resource.active));
+        return brief_text::rows_of_node(found.filter(|resource| resource.active));
     }
     let shown = found.filter(|resource| scope.detail || !resource.implicit);
-    shown
-        .map(|resource| {
-            let line = primitive(&resource.name, resource, status, false);
-            format!("* {line}{}", scope.remark(resource))
-        })
-        .collect()
+    shown.map(|one| primitive_row(one, status, Scope { hide_location: true, ..scope })).collect()
 }
 
 /// Returns the primitives that are active on `node` and belong to a selected top-level resource.
@@ -130,45 +123,55 @@ pub fn instances_line(status: &Status) -> String {
 
 /// Returns the bullet lines of a resource and its children, with relative indentation.
 pub fn resource_lines(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
-    let Some(scope) = scope.within(resource) else { return Vec::new() };
+    rows::lines(resource_row(resource, status, scope).as_slice())
+}
+
+/// Returns the row of a resource, or `None` if `scope` hides it.
+pub(crate) fn resource_row(
+    resource: &ResourceStatus,
+    status: &Status,
+    scope: Scope<'_>,
+) -> Option<Row> {
+    let scope = scope.within(resource)?;
     match &resource.kind {
-        ResourceKind::Primitive if resource.implicit && !scope.detail => Vec::new(),
-        ResourceKind::Primitive if !scope.has_primitive(resource) => Vec::new(),
+        ResourceKind::Primitive if resource.implicit && !scope.detail => None,
         ResourceKind::Primitive => {
-            let line = primitive(&resource.name, resource, status, !scope.hide_location);
-            vec![format!("* {line}{}", scope.remark(resource))]
+            scope.has_primitive(resource).then(|| primitive_row(resource, status, scope))
         }
         ResourceKind::Group => group(resource, status, scope),
         ResourceKind::Clone { promotable, unique } => {
-            crate::clone_text::lines(resource, *promotable, *unique, status, scope)
+            crate::clone_text::row(resource, *promotable, *unique, status, scope)
         }
         ResourceKind::Bundle { image, unique, .. } => {
             bundle(resource, image, *unique, status, scope)
         }
-        ResourceKind::Replica { .. } if !scope.matches_node(resource) => Vec::new(),
-        ResourceKind::Replica { address, .. } => {
+        ResourceKind::Replica { address, .. } => scope.matches_node(resource).then(|| {
             let address = address.as_ref().map_or(String::new(), |ip| format!(" ({ip})"));
-            let name = format!("{}{address}", resource.name);
-            vec![format!("* {}", primitive(&name, resource, status, !scope.hide_location))]
-        }
+            let (name, placed) = (format!("{}{address}", resource.name), !scope.hide_location);
+            let line = primitive(&name, resource, status, placed);
+            Row::new(RowKind::Primitive(Tone::of(resource, placed)), line, Vec::new())
+        }),
     }
 }
 
-fn group(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<String> {
+fn primitive_row(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Row {
+    let placed = !scope.hide_location;
+    let line = primitive(&resource.name, resource, status, placed) + &scope.remark(resource);
+    Row::new(RowKind::Primitive(Tone::of(resource, placed)), line, Vec::new())
+}
+
+fn group(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Option<Row> {
     let members = || resource.children.iter();
-    let mut lines = Vec::new();
-    if scope.brief {
-        let shown = members().filter(|member| scope.within(member).is_some());
-        let shown: Vec<&ResourceStatus> = shown.filter(|one| scope.has_primitive(one)).collect();
-        if !shown.is_empty() {
-            // The counts include inactive members, even if inactive resources are hidden.
-            lines = brief_text::lines(members(), true);
-        }
+    let rows = if !scope.brief {
+        members().filter_map(|member| resource_row(member, status, scope)).collect()
+    } else if members().any(|one| scope.within(one).is_some() && scope.has_primitive(one)) {
+        // The counts include inactive members, even if inactive resources are hidden.
+        brief_text::rows(members(), true)
     } else {
-        lines.extend(members().flat_map(|member| resource_lines(member, status, scope)));
-    }
-    if lines.is_empty() {
-        return lines;
+        Vec::new()
+    };
+    if rows.is_empty() {
+        return None;
     }
     let idle = members().filter(|member| !member.active).count();
     let idle = match idle {
@@ -179,14 +182,8 @@ fn group(resource: &ResourceStatus, status: &Status, scope: Scope<'_>) -> Vec<St
     };
     let remarks: Vec<String> = idle.into_iter().chain(collective_flags(resource)).collect();
     let (remarks, about) = (flags(&remarks), scope.remark(resource));
-    let mut all = vec![format!("* Resource Group: {}{remarks}{about}:", resource.id)];
-    nest(&mut all, lines);
-    all
-}
-
-/// Appends `more` to `lines`, indented by one level.
-pub(crate) fn nest(lines: &mut Vec<String>, more: Vec<String>) {
-    lines.extend(more.into_iter().map(|line| format!("  {line}")));
+    let title = format!("Resource Group: {}{remarks}{about}", resource.id);
+    Some(Row::new(RowKind::Heading, title, rows))
 }
 
 /// Joins `words` in parentheses. Returns an empty string if there are none.
@@ -302,10 +299,9 @@ fn bundle(
     unique: bool,
     status: &Status,
     scope: Scope<'_>,
-) -> Vec<String> {
-    let mut lines = Vec::new();
+) -> Option<Row> {
     if scope.active_only && !resource.active {
-        return lines;
+        return None;
     }
     // An active bundle lists all of its replicas, unless the output is limited to one node.
     let elsewhere = |replica: &ResourceStatus| {
@@ -313,26 +309,23 @@ fn bundle(
     };
     let shown = resource.children.iter().filter(|replica| !elsewhere(replica));
     let scope = Scope { active_only: false, ..scope };
+    let mut rows = Vec::new();
     for replica in shown {
         let ResourceKind::Replica { number, .. } = replica.kind else { continue };
         let Some(scope) = scope.within(replica) else { continue };
         if !scope.detail {
-            lines.extend(resource_lines(replica, status, scope));
+            rows.extend(resource_row(replica, status, scope));
             continue;
         }
         let parts = replica.children.iter();
-        let parts: Vec<String> =
-            parts.flat_map(|part| resource_lines(part, status, scope)).collect();
-        if parts.is_empty() {
-            continue;
+        let parts: Vec<Row> = parts.filter_map(|part| resource_row(part, status, scope)).collect();
+        if !parts.is_empty() {
+            let kind = if resource.instances_max > 1 { RowKind::Plain } else { RowKind::Indent };
+            rows.push(Row::new(kind, format!("Replica[{number}]"), parts));
         }
-        if resource.instances_max > 1 {
-            lines.push(format!("* Replica[{number}]"));
-        }
-        nest(&mut lines, parts);
     }
-    if lines.is_empty() {
-        return lines;
+    if rows.is_empty() {
+        return None;
     }
     let set = if resource.instances_max > 1 { " set" } else { "" };
     let unique = if unique { " (unique)" } else { "" };
@@ -342,8 +335,6 @@ fn bundle(
         (false, false) => " (unmanaged)",
     };
     let about = scope.remark(resource);
-    let mut all =
-        vec![format!("* Container bundle{set}: {} [{image}]{unique}{care}{about}:", resource.id)];
-    nest(&mut all, lines);
-    all
+    let title = format!("Container bundle{set}: {} [{image}]{unique}{care}{about}", resource.id);
+    Some(Row::new(RowKind::Heading, title, rows))
 }

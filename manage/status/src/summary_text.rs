@@ -1,6 +1,8 @@
 //! Formats the cluster summary and the failed actions as text.
 
 use crate::failures::FailedAction;
+use crate::monitor_text::Part;
+use crate::rows::{Row, Span};
 use crate::summary::Summary;
 use jiff::Timestamp;
 
@@ -22,70 +24,71 @@ pub fn now() -> String {
     time(Timestamp::now().as_second())
 }
 
-/// The subject of a line in the cluster summary.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Topic {
-    Stack,
-    Dc,
-    Times,
-    Counts,
-    Maintenance,
+/// The lines that follow the summary in maintenance mode.
+pub(crate) const MAINTENANCE_BANNER: [&str; 3] = [
+    "",
+    "            *** Resource management is DISABLED ***",
+    "The cluster will not attempt to start, stop or recover services",
+];
+
+/// Returns the lines of the whole cluster summary.
+pub fn summary(summary: &Summary) -> Vec<String> {
+    let lines = summary_rows(summary, false).into_iter().map(|(_, spans)| summary_line(&spans));
+    let banner = MAINTENANCE_BANNER.into_iter().filter(|_| summary.maintenance);
+    lines.chain(banner.map(str::to_owned)).collect()
 }
 
-/// Returns the lines of the cluster summary. If `full` is `true`, includes the DC's node ID.
-pub fn summary(s: &Summary, full: bool) -> Vec<(Topic, String)> {
-    let dc = match &s.dc {
-        Some((name, id)) => {
-            let with_id = full && name != id;
-            let name = if with_id { format!("{name} ({id})") } else { name.clone() };
-            let version = format!(" (version {})", s.dc_version.as_deref().unwrap_or("unknown"));
-            let quorum = if s.quorate { "with quorum" } else { "WITHOUT quorum" };
-            format!("{name}{version} - partition {quorum}")
-        }
-        None => "NONE".to_owned(),
-    };
-    let change = &s.last_change;
-    let part = |word: &str, text: &Option<String>| {
-        text.as_ref().map(|text| format!(" {word} {text}")).unwrap_or_default()
-    };
-    let plural =
-        |count: usize, word: &str| format!("{count} {word}{}", if count == 1 { "" } else { "s" });
-    let mut counts = Vec::new();
-    if s.disabled > 0 {
-        counts.push(format!("{} DISABLED", s.disabled));
+pub(crate) fn summary_line(spans: &[Span]) -> String {
+    ["* "].into_iter().chain(spans.iter().map(Span::text)).collect()
+}
+
+/// Returns the rows of the cluster summary. If `full` is `true`, includes the DC's node ID.
+pub(crate) fn summary_rows(summary: &Summary, full: bool) -> [(Part, Vec<Span>); 6] {
+    let labelled = |label, value| vec![Span::Bold(label), Span::Value(value)];
+    let stack = summary.stack.as_deref().unwrap_or("unknown");
+    let change = &summary.last_change;
+    let mut last_change = format!(" {}", change.at.as_deref().unwrap_or_default());
+    for (word, text) in [("by", &change.user), ("via", &change.client), ("on", &change.node)] {
+        last_change.extend(text.as_ref().map(|text| format!(" {word} {text}")));
     }
-    if s.blocked > 0 {
-        counts.push(format!("{} BLOCKED from further action due to failure", s.blocked));
-    }
-    let counts =
-        if counts.is_empty() { String::new() } else { format!(" ({})", counts.join(", ")) };
-    let last_change = format!(
-        "* Last change:  {}{}{}{}",
-        change.at.as_deref().unwrap_or_default(),
-        part("by", &change.user),
-        part("via", &change.client),
-        part("on", &change.node)
-    );
-    let mut lines = vec![
-        (Topic::Stack, format!("* Stack: {}", s.stack.as_deref().unwrap_or("unknown"))),
-        (Topic::Dc, format!("* Current DC: {dc}")),
-        (Topic::Times, format!("* Last updated: {}", now())),
-        (Topic::Times, last_change),
-        (Topic::Counts, format!("* {} configured", plural(s.nodes_configured, "node"))),
-        (
-            Topic::Counts,
-            format!("* {} configured{counts}", plural(s.instances, "resource instance")),
-        ),
+    let nodes = configured(summary.nodes_configured, "node");
+    [
+        (Part::Stack, labelled("Stack: ", stack.to_owned())),
+        (Part::Dc, dc_row(summary, full)),
+        (Part::Times, labelled("Last updated: ", now())),
+        (Part::Times, labelled("Last change: ", last_change)),
+        (Part::Counts, vec![Span::Plain(nodes)]),
+        (Part::Counts, instances_row(summary)),
+    ]
+}
+
+fn configured(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{} configured", if count == 1 { "" } else { "s" })
+}
+
+fn dc_row(summary: &Summary, full: bool) -> Vec<Span> {
+    let (label, plain) = (Span::Bold("Current DC: "), |text: &str| Span::Plain(text.to_owned()));
+    let Some((name, id)) = &summary.dc else { return vec![label, Span::Warning("NONE")] };
+    let id = if full && name != id { format!(" ({id})") } else { String::new() };
+    let version = summary.dc_version.as_deref().unwrap_or("unknown");
+    let dc = Span::Plain(format!("{name}{id} (version {version}) -"));
+    let with = if summary.quorate { plain(" with") } else { Span::Warning(" WITHOUT") };
+    vec![label, dc, plain(" partition"), with, plain(" quorum")]
+}
+
+fn instances_row(summary: &Summary) -> Vec<Span> {
+    let (mut spans, mut text) = (Vec::new(), configured(summary.instances, "resource instance"));
+    let counts = [
+        (summary.disabled, "DISABLED", ""),
+        (summary.blocked, "BLOCKED", " from further action due to failure"),
     ];
-    if s.maintenance {
-        let banner = [
-            "",
-            "            *** Resource management is DISABLED ***",
-            "The cluster will not attempt to start, stop or recover services",
-        ];
-        lines.extend(banner.map(|line| (Topic::Maintenance, line.to_owned())));
+    for (count, word, rest) in counts.into_iter().filter(|(count, ..)| *count > 0) {
+        let separator = if spans.is_empty() { " (" } else { ", " };
+        spans.extend([Span::Plain(format!("{text}{separator}{count} ")), Span::Bold(word)]);
+        text = rest.to_owned();
     }
-    lines
+    spans.push(Span::Plain(text + if spans.is_empty() { "" } else { ")" }));
+    spans
 }
 
 /// Formats an interval, for example as `1m`, `30s` or `1m30s`.
@@ -121,63 +124,41 @@ pub fn status_text(action: &FailedAction) -> &'static str {
     }
 }
 
-/// Returns one line per failed action. If `full` is `true`, uses the detailed format.
-pub fn failures(actions: &[FailedAction], full: bool) -> Vec<String> {
-    actions
-        .iter()
-        .map(|action| {
-            let at = action.at.map(time);
-            if full {
-                let change = at.map(|at| {
-                    let (queued, took) = (action.queued_ms, action.took_ms);
-                    format!(", last-rc-change='{at}', queued={queued}ms, exec={took}ms")
-                });
-                let change = change.unwrap_or_default();
-                let reason = match action.reason.as_str() {
-                    "" => String::new(),
-                    reason => format!(", exitreason='{reason}'"),
-                };
-                return format!(
-                    "* {}_{}_{} on {} '{}' ({}): call={}, status='{}'{reason}{change}",
-                    action.resource,
-                    action.operation,
-                    action.interval_ms,
-                    action.node,
-                    result_text(action),
-                    action.result,
-                    action.call,
-                    status_text(action)
-                );
-            }
-            let operation = if action.interval_ms > 0 {
-                format!("{}-interval {}", interval(action.interval_ms), action.operation)
-            } else if action.operation == "monitor" {
-                "probe".to_owned()
-            } else {
-                action.operation.clone()
-            };
-            let happened = if action.status > 1 {
-                format!("could not be executed ({})", status_text(action))
-            } else {
-                format!("returned '{}'", result_text(action))
-            };
-            let reason = if action.reason.is_empty() {
-                String::new()
-            } else {
-                format!(" ({})", action.reason)
-            };
-            let at = at.map(|at| format!(" at {at}")).unwrap_or_default();
-            let took = if action.took_ms > 0 {
-                format!(" after {}", duration(action.took_ms))
-            } else {
-                String::new()
-            };
-            format!(
-                "* {} {operation} on {} {happened}{reason}{at}{took}",
-                action.resource, action.node
-            )
-        })
-        .collect()
+/// Returns one row per failed action. If `full` is `true`, uses the detailed format.
+pub(crate) fn failures(actions: &[FailedAction], full: bool) -> Vec<Row> {
+    actions.iter().map(if full { detailed_failure } else { failure }).map(Row::plain).collect()
+}
+
+fn detailed_failure(action: &FailedAction) -> String {
+    let FailedAction { resource, operation, interval_ms, node, result, call, reason, .. } = action;
+    let (outcome, status) = (result_text(action), status_text(action));
+    let mut line = format!(
+        "{resource}_{operation}_{interval_ms} on {node} '{outcome}' ({result}): call={call}, \
+         status='{status}'"
+    );
+    line.extend((!reason.is_empty()).then(|| format!(", exitreason='{reason}'")));
+    let (queued, took) = (action.queued_ms, action.took_ms);
+    let change = |at| format!(", last-rc-change='{}', queued={queued}ms, exec={took}ms", time(at));
+    line.extend(action.at.map(change));
+    line
+}
+
+fn failure(action: &FailedAction) -> String {
+    let FailedAction { resource, node, reason, .. } = action;
+    let operation = match (action.interval_ms, action.operation.as_str()) {
+        (0, "monitor") => "probe".to_owned(),
+        (0, operation) => operation.to_owned(),
+        (ms, operation) => format!("{}-interval {operation}", interval(ms)),
+    };
+    let outcome = match action.status > 1 {
+        true => format!("could not be executed ({})", status_text(action)),
+        false => format!("returned '{}'", result_text(action)),
+    };
+    let mut line = format!("{resource} {operation} on {node} {outcome}");
+    line.extend((!reason.is_empty()).then(|| format!(" ({reason})")));
+    line.extend(action.at.map(|at| format!(" at {}", time(at))));
+    line.extend((action.took_ms > 0).then(|| format!(" after {}", duration(action.took_ms))));
+    line
 }
 
 fn duration(ms: u64) -> String {

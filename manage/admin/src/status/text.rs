@@ -64,8 +64,8 @@ impl ClusterStatus {
             lines.extend(self.warnings.iter().map(|warning| format!(" WARNING: {warning}")));
         }
         lines.push(" Cluster Summary:".to_owned());
-        let summary = summary_text::summary(&snapshot.summary, false);
-        lines.extend(summary.iter().map(|(_, line)| format!("   {line}")));
+        let summary = summary_text::summary(&snapshot.summary);
+        lines.extend(summary.iter().map(|line| format!("   {line}")));
         lines.push(" Node List:".to_owned());
         let nodes = node_lines(&snapshot.status, Scope::default());
         lines.extend(nodes.iter().map(|line| format!("   * {line}")));
