@@ -111,7 +111,7 @@ fn a_ban_is_attributed_to_resource_ban_or_move() {
     home.pcs("resource ban web ser1");
     let text = home.pcs("resource explain web");
     assert!(
-        text.contains("(from 'pcs resource ban' or 'move'; 'pcs resource clear' takes it back)"),
+        text.contains("(from 'pcs resource ban' or 'move'; 'pcs resource clear' removes it)"),
         "{text}"
     );
 }

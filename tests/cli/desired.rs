@@ -44,7 +44,7 @@ fn applying_a_fresh_export_changes_nothing() {
         );
         assert_eq!(
             home.pcs(&format!("apply {file} --plan")),
-            "Nothing to do: the configuration is as asked already\n"
+            "Nothing to do: the configuration already has these settings\n"
         );
         assert_eq!(home.document(), before);
     }

@@ -69,19 +69,25 @@ fn a_clone_that_an_order_or_quorum_stops_is_to_run_nowhere() {
     let clone = format!(r#"<clone id="C">{}</clone>"#, primitive("B", ""));
     let order = r#"<rsc_order id="o" first="A" then="C"/>"#;
     let home = cluster(NO_FENCING, &(primitive("A", STOPPED) + &clone), order, &["A", "B"]);
-    let wanted = ["C is to run nowhere", "n1 has no instance: B:0 is to be stopped", "it needs A"];
+    let wanted =
+        ["C will not run on any node", "n1 has no instance: B:0 is to be stopped", "it needs A"];
     assert_says(&home, "C", &wanted, &[]);
     assert_says(&home, "C --output-format=json", &[r#""nodes": [],"#], &[]);
     let home = cluster(NO_FENCING, &clone, "", &["B"]);
     assert_says(&home, "C", &["C is to run on n1, n2, n3"], &[]);
-    assert_says(&home, "C --node-down n2,n3", &["C is to run nowhere", "no quorum"], &[]);
+    assert_says(&home, "C --node-down n2,n3", &["C will not run on any node", "no quorum"], &[]);
 }
 
 #[test]
 fn a_needed_constraint_of_a_healthy_resource_is_not_offered_for_removal() {
     let preference = location("home", "A", "n1", "100");
     let home = cluster(NO_FENCING, &pair(), &preference, &["A"]);
-    assert_says(&home, "A", &["pcs constraint delete home  # Remove the constraint for good"], &[]);
+    assert_says(
+        &home,
+        "A",
+        &["pcs constraint delete home  # Remove the constraint permanently"],
+        &[],
+    );
     let opt_in = format!(r#"{NO_FENCING}<nvpair id="s" name="symmetric-cluster" value="false"/>"#);
     let home = cluster(&opt_in, &pair(), &preference, &["A"]);
     assert_says(&home, "A", &["A runs on n1"], &["constraint delete"]);

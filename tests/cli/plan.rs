@@ -31,7 +31,7 @@ fn a_plan_shows_a_move_with_duration_and_reason_without_applying_it() {
   Configuration:
     + ser1: standby=on
   The cluster would:
-    Move IP (ser1 -> ser2), away for about 2.0 s, because: ser1 is in standby
+    Move IP (ser1 -> ser2), unavailable for about 2.0 s, because: ser1 is in standby
   It takes about 2.0 s
 "
     );
@@ -43,7 +43,7 @@ fn a_no_op_change_reports_nothing_to_do() {
     let home = running();
     assert_eq!(
         home.pcs("resource enable IP --plan"),
-        "Nothing to do: the configuration is as asked already\n"
+        "Nothing to do: the configuration already has these settings\n"
     );
 }
 
@@ -133,7 +133,7 @@ fn a_plan_shows_corosync_conf_changes_without_writing_them() {
     assert_eq!(home.pcs_without_file(update), "");
     assert_eq!(
         home.pcs_without_file(&format!("{update} --plan")),
-        "Nothing to do: the configuration is as asked already\n"
+        "Nothing to do: the configuration already has these settings\n"
     );
     let json = home.pcs_without_file(
         "quorum update wait_for_all=0 --corosync_conf=new.conf --plan --output-format=json",

@@ -201,7 +201,7 @@ const OTHERS: &[Step] = &[
     ),
     fails(0, "pcs booth config ser3", &["connect to ser3"]),
     succeeds(0, "pcs cluster report /run/report", &["ser2: Collected", "ser3"]),
-    fails(0, "pcs cluster doctor", &["ser3 cannot be asked"]),
+    fails(0, "pcs cluster doctor", &["ser3 cannot be checked"]),
     succeeds(3, "pcs cluster setup there ser4 totem token=1000 --start --wait=90", &[]),
     fails(0, "pcs dr set-recovery-site ser4", &["connect to ser3"])
         .then(3, "pcs dr config", &["not configured"])

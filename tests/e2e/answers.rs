@@ -60,7 +60,7 @@ fn missing(world: &mut World) -> TestResult {
     world.wait_online(0, 3)?;
     world.until_absent(0, "pcs status", "since")?;
     world.crash(gone)?;
-    let off = ["neither packets arrive nor does its pcsd answer", &format!("{name}: lost since ")];
+    let off = ["no packets arrive and its pcsd does not respond", &format!("{name}: lost since ")];
     same(world, rest, &off)?;
     world.expect_output(1, "crm_mon -1", &off)?;
     world.cluster.reboot(gone)?;
@@ -99,7 +99,7 @@ fn mismatched_settings(world: &mut World) -> TestResult {
                 && nft add rule inet t in udp dport 5405 drop";
     world.run_ok(odd, wall)?;
     world.run_ok(odd, "pcs cluster start")?;
-    same(world, [0, 1], &["such as a firewall", &name])?;
+    same(world, [0, 1], &["dropped by a firewall", &name])?;
     world.expect_failure(0, "pcs cluster doctor", &["firewall", "5405, for TCP and UDP"])?;
     world.run_ok(odd, "nft delete table inet t")?;
     world.wait_online(0, 3)?;
@@ -174,7 +174,7 @@ fn waits(world: &mut World) -> TestResult {
     )?;
     // While a slow start is running, every node must show it with its timeout.
     world.run_ok(0, "pcs resource create hangs ocf:test:journal start_time=50")?;
-    let hangs = ["start of hangs on", "is under way for", "it is ended after 60 s"];
+    let hangs = ["start of hangs on", "has been running for", "it times out after 60 s"];
     for host in 0..3 {
         world.until_output(host, "pcs status", &hangs)?;
         world.until_output(host, "pcs resource explain hangs", &hangs)?;
@@ -339,7 +339,7 @@ fn plans(world: &mut World) -> TestResult {
     let output = world.expect_output(
         left,
         &stop,
-        &["has no quorum: 1 of 3 votes, 2 are needed", "Stop web"],
+        &["have no quorum: 1 of 3 votes, 2 are needed", "Stop web"],
     )?;
     ensure(!output.stdout.contains("Move web"), || output.stdout.clone())?;
     world.cluster.reboot(gone)?;

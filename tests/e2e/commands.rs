@@ -125,7 +125,7 @@ fn plans(world: &mut World) -> TestResult {
     let (from, to) = (world.name(slow).to_owned(), world.name((slow + 1) % 3).to_owned());
     world.run_ok(client_host, "pcs resource defaults update resource-stickiness=1")?;
     world.run_ok(client_host, &format!("pcs resource move slow {to}"))?;
-    let estimate = format!("Move slow ({to} -> {from}), away for about ");
+    let estimate = format!("Move slow ({to} -> {from}), unavailable for about ");
     let plan = world
         .expect_output(client_host, &format!("pcs resource move slow {from} --plan"), &[&estimate])?
         .combined();

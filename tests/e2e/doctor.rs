@@ -100,7 +100,7 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create slow ocf:test:journal start_time=0.9")?;
     world.wait_started(0, "slow")?;
     world.run_ok(0, "pcs resource update slow op start timeout=1s")?;
-    cure(world, "timeout_too_short", &["a start of slow took", "has 1000 ms at most"])?;
+    cure(world, "timeout_too_short", &["a start of slow took", "its timeout is 1000 ms"])?;
     world.run_ok(0, "pcs resource delete slow")?;
 
     let home = world.wait_started(0, "web")?;
@@ -116,7 +116,7 @@ fn remedies(world: &mut World) -> TestResult {
 
 fn weak_points(world: &World) -> TestResult {
     world.run_ok(0, "pcs property set no-quorum-policy=ignore")?;
-    cure(world, "unsafe_quorum_policy", &["no-quorum-policy=ignore lets both parts"])?;
+    cure(world, "unsafe_quorum_policy", &["no-quorum-policy=ignore lets both partitions"])?;
 
     world.run_ok(0, "pcs resource create spare ocf:test:journal --disabled")?;
     world.run_ok(0, "pcs resource op delete spare monitor")?;

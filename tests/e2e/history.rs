@@ -184,7 +184,7 @@ fn away(world: &mut World) -> TestResult {
     let output = world.run_ok(gone, "pcs status history web --to=2020-01-01")?;
     ensure(output.stdout.starts_with("Nothing is known"), || output.stdout.clone())?;
     let why =
-        ["web is stopped: it is disabled", "pcs resource enable web", "How it came here", changed];
+        ["web is stopped: it is disabled", "pcs resource enable web", "Recent events", changed];
     world.until_output(gone, "pcs resource explain web", &why)?;
     world.expect_failure(gone, "pcs status history --from=soon", &["soon"])?;
     // The history must remain available while the cluster is stopped.

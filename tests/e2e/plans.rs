@@ -76,7 +76,8 @@ fn unknown_plug(world: &World) -> TestResult {
     )?;
     world.run_ok(0, "pcs stonith delete power")?;
     world.wait_started(0, "pdu")?;
-    let unlisted = "the fencing of ser3 may fail: the fence device pdu has no target named 'nope'";
+    let unlisted =
+        "the fencing of ser3 may fail, because the fence device pdu has no target named 'nope'";
     expect(world, DOCTOR, &[unlisted], &["fencing of ser2"])?;
     expect(world, FENCE, &[unlisted], &[])?;
     let unprivileged = format!("CIB_user=nobody {DOCTOR}");
@@ -108,7 +109,7 @@ fn failed_stop(world: &World) -> TestResult {
 fn requested_fencing(world: &mut World) -> TestResult {
     start_on_ser3(world, "web", "ocf:test:journal")?;
     let fence = "Fence (reboot) ser3, because: requested by an operator";
-    let stale = ["unclean", "peer is no longer", "can't be done", "COMPROMISED"];
+    let stale = ["unclean", "peer is no longer", "is not possible now", "COMPROMISED"];
     expect(world, FENCE, &[fence, "Move web"], &stale)?;
     expect(world, &format!("{FENCE} --off"), &["Fence (off) ser3"], &["(reboot)"])?;
     world.run_ok(0, "pcs property set stonith-enabled=false --force")?;
@@ -120,6 +121,6 @@ fn requested_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;
     world.run_ok(0, "pcs property set maintenance-mode=false && pcs cluster stop ser2")?;
     world.wait_online(0, 2)?;
-    expect(world, FENCE, &[fence, "the rest has no quorum"], &stale[..2])?;
+    expect(world, FENCE, &[fence, "the remaining nodes have no quorum"], &stale[..2])?;
     world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }

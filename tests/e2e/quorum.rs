@@ -313,7 +313,11 @@ fn nobody_to_ask(world: &mut World) -> TestResult {
     world.expect_output(
         0,
         "pcs quorum unblock --force",
-        &["takes your word", "keep 'ser2' off until it can reach", "Waiting for nodes canceled"],
+        &[
+            "relies on your confirmation",
+            "keep 'ser2' off until it can reach",
+            "Waiting for nodes canceled",
+        ],
     )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;

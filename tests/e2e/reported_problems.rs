@@ -57,7 +57,7 @@ fn transition_delay(world: &World) -> TestResult {
     let member = (world.dc(0)? + 1) % world.count();
     world.until_idle(0)?;
     world.run_ok(0, "pcs property set transition-delay=1h")?;
-    let needles = ["Waiting: transition-delay holds back all new actions for another 3"];
+    let needles = ["Waiting: transition-delay postpones all new actions for another 3"];
     let found = problem(world, member, "transition_delay", &needles)?;
     world.expect_output(member, "pcs status --output-format=json", &["\"end_time\": \"20"])?;
     apply_remedy(world, member, &found)?;

@@ -42,7 +42,7 @@ pub(crate) fn families(info: &LiveInfo) -> [Family; 5] {
     let faulty: BTreeSet<_> = links.filter(|link| !link.up).map(|link| link.link).collect();
     let errors = Family::gauge(
         "ha_cluster_corosync_ring_errors",
-        "The number of links on which a member cannot be heard.",
+        "The number of links on which the heartbeats of a member do not arrive.",
     )
     .with(&[], faulty.len() as f64);
     [quorate, votes, members, rings, errors]

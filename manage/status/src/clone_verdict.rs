@@ -111,7 +111,7 @@ impl CloneSummary {
         };
         let nodes: Vec<String> = self.nodes.iter().map(with_host).collect();
         let mut lines = vec![match nodes.as_slice() {
-            [] => format!("{} is to run nowhere", self.id),
+            [] => format!("{} will not run on any node", self.id),
             nodes => format!("{} is to run on {}", self.id, nodes.join(", ")),
         }];
         let mut add = |text: &str, remedies: &[Remedy]| {

@@ -16,7 +16,7 @@ pub fn state(device: &DeviceStatus) -> &'static str {
         (Some(DeviceVote::Denied), _) => "does not vote for this partition",
         (_, DeviceConnection::Failed) => "not connected",
         (_, DeviceConnection::Connecting) => "connecting",
-        (_, DeviceConnection::Connected) => "has not answered yet",
+        (_, DeviceConnection::Connected) => "has not responded yet",
     }
 }
 

@@ -120,7 +120,7 @@ fn account_line(account: &NodeScoreBreakdown, names: &[&str]) -> String {
     let score = account.score.map_or_else(String::new, |score| score.to_string());
     let mut line = format!("{}: {score}", node_list(names));
     if account.contributions.is_empty() && account.score.is_some() {
-        line.push_str(" (nothing speaks for or against it)");
+        line.push_str(" (no constraint or preference applies)");
     }
     if let Some(why) = why_unavailable(&account.unavailable) {
         line.push_str(&format!(", but it {why}"));
@@ -158,16 +158,14 @@ fn cause_and_remedy(one: &Cause, explanation: &Explanation) -> String {
         Cause::Location { constraint, .. }
             if ConstraintOrigin::of(constraint) == ConstraintOrigin::Ban =>
         {
-            format!(
-                "{text} (from 'pcs resource ban' or 'move'; 'pcs resource clear' takes it back)"
-            )
+            format!("{text} (from 'pcs resource ban' or 'move'; 'pcs resource clear' removes it)")
         }
         Cause::Location { constraint, .. }
             if ConstraintOrigin::of(constraint) == ConstraintOrigin::Move =>
         {
-            format!("{text} (from 'pcs resource move'; 'pcs resource clear' takes it back)")
+            format!("{text} (from 'pcs resource move'; 'pcs resource clear' removes it)")
         }
-        Cause::FailCount { .. } => format!("{text} ('pcs resource cleanup' forgets)"),
+        Cause::FailCount { .. } => format!("{text} ('pcs resource cleanup' resets the fail count)"),
         _ => text,
     }
 }
@@ -301,7 +299,7 @@ pub fn choice_reason(explanation: &Explanation) -> Option<String> {
     let node = &winner.node;
     let Some((other, score)) = &winner.runner_up else {
         let held = held_by(explanation, node);
-        let held = held.map_or_else(String::new, |with| format!(" while {with} is where it is"));
+        let held = held.map_or_else(String::new, |with| format!(" while {with} stays on its node"));
         return Some(format!("{node}, as no other node can take it{held}"));
     };
     let tie = |why: &str| format!("{node} and {other} have equal scores; {node} {why}");
@@ -314,7 +312,7 @@ pub fn choice_reason(explanation: &Explanation) -> Option<String> {
         (DecidedBy::FewestResources, _) => tie("had fewer resources so far"),
         (DecidedBy::CurrentNode, _) => tie("runs it already"),
         (DecidedBy::NodeName, _) => tie("comes first by its name"),
-        (DecidedBy::Preference, _) => tie("suits what else is to be placed"),
+        (DecidedBy::Preference, _) => tie("leaves a better placement for other resources"),
     })
 }
 
@@ -326,8 +324,11 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
         InactionReason::Surplus => "its clone has as many instances as clone-max allows".to_owned(),
         InactionReason::Disabled => "it is disabled (target-role=Stopped)".to_owned(),
         InactionReason::StopAll => "the property stop-all-resources is true".to_owned(),
-        InactionReason::NoFenceDevice => "the property stonith-enabled is true and there is no fence device; 'pcs stonith create' makes one".to_owned(),
-        InactionReason::Maintenance => "maintenance mode leaves it alone".to_owned(),
+        InactionReason::NoFenceDevice => {
+let text = "the property stonith-enabled is true and there is no fence device; create \
+                        one with 'pcs stonith create'";
+text.to_owned() }
+        InactionReason::Maintenance => "it is in maintenance mode".to_owned(),
         InactionReason::LeftRunning { node } => format!(
             "{node} was stopped and left it running; {}",
             crate::left_running::remedy(node)
@@ -498,7 +499,7 @@ pub fn action_line(action: &PlannedAction) -> String {
         line.push_str(&format!(", because: {why}"));
     }
     if action.blocked {
-        line.push_str("; blocked: this can't be done now");
+        line.push_str("; blocked: this is not possible now");
     }
     line
 }
@@ -530,7 +531,7 @@ mod tests {
             super::lines(&member, None, None).join("\n")
         };
         let free = lines_with("");
-        assert!(free.contains("as no other node can take it while a is where it is"), "{free}");
+        assert!(free.contains("as no other node can take it while a stays on its node"), "{free}");
         let disabled = r#"<meta_attributes id="m"><nvpair id="t" name="target-role" value="Stopped"/>
             </meta_attributes>"#;
         let stopped = lines_with(disabled);
@@ -560,7 +561,7 @@ mod tests {
   Scores:
     b: INFINITY
       +INFINITY  location constraint l
-    a: 0 (nothing speaks for or against it)
+    a: 0 (no constraint or preference applies)
   Chosen: b, INFINITY against 0 of a
   To be done:
     Start (b)"

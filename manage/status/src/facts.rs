@@ -11,7 +11,6 @@ use model::{Score, base_id};
 use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 
 use crate::clock;
-
 use crate::effective::{effective, effective_below};
 
 /// Reads the cluster state from a CIB, evaluated at the current time.

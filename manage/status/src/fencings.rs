@@ -5,8 +5,9 @@ use model::Interval;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::problem::Remedy;
+use crate::problem::{Remedy, Text};
 use crate::summary_text::time;
+use crate::text;
 use crate::time::Time;
 
 /// The maximum time between the end of a fencing and the cluster noticing that the node is gone.
@@ -156,12 +157,13 @@ pub enum Resolution {
 }
 
 impl Resolution {
-    pub(crate) fn describe(self, target: &str) -> String {
+    pub(crate) fn describe(self, target: &str) -> Text {
+        let target = Text::node(target);
         match self {
-            Self::Member => format!("{target} is online and need not be fenced"),
-            Self::Confirmed => format!("an operator has confirmed that {target} is off"),
-            Self::Fenced => format!("a later fencing of {target} has succeeded"),
-            Self::NotNeeded => format!("nothing waits for a fencing of {target}"),
+            Self::Member => text!("{target} is online and need not be fenced", target),
+            Self::Confirmed => text!("an operator has confirmed that {target} is off", target),
+            Self::Fenced => text!("a later fencing of {target} has succeeded", target),
+            Self::NotNeeded => text!("nothing waits for a fencing of {target}", target),
         }
     }
 

@@ -12,9 +12,9 @@ use pengine::status::Status;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::clock;
 use crate::effective::{OPERATION_TIMEOUT, effective, own, timeout_of, with_template};
 use crate::remedies::is_failure;
-use crate::summary_text::time;
 use crate::time::Time;
 
 /// Returns the nodes whose recorded failures are attributed to a primitive or a clone instance.
@@ -89,7 +89,9 @@ impl fmt::Display for NodeFailures {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { resource, node, .. } = self;
         let at = |word: &str| {
-            self.time.map(|at| format!("{word} at {}", time(at.unix_secs()))).unwrap_or_default()
+            self.time
+                .map(|at| format!("{word} at {}", clock::local(at.unix_ms())))
+                .unwrap_or_default()
         };
         match self.fail_count {
             1 => write!(f, "It failed on {node} once{}. ", at(","))?,
@@ -99,7 +101,7 @@ impl fmt::Display for NodeFailures {
             count => write!(f, "It failed on {node} {count} times{}. ", at(", last"))?,
         }
         let end = match self.expiry_time {
-            Some(at) => format!("{}, or until you type", time(at.unix_secs())),
+            Some(at) => format!("{}, or until you type", clock::local(at.unix_ms())),
             None => "you type".to_owned(),
         };
         let area = if self.is_device { "stonith" } else { "resource" };
@@ -287,13 +289,13 @@ mod tests {
             let web = pengine::explain::explain(&document, now, &options).resources.remove(0);
             NodeFailures::of(&web, &status, &document)[0].to_string()
         };
-        let start = format!("It failed on n1 2 times, last at {}.", time(1_000));
+        let start = format!("It failed on n1 2 times, last at {}.", clock::local(1_000_000));
         let end = "until you type: pcs resource cleanup web";
         assert_eq!(text(""), format!("{start} The fail count stays {end}"));
         let timeout = r#"<nvpair id="t" name="failure-timeout" value="1h"/>"#;
         assert_eq!(
             text(timeout),
-            format!("{start} The fail count stays until {}, or {end}", time(4_600))
+            format!("{start} The fail count stays until {}, or {end}", clock::local(4_600_000))
         );
     }
 

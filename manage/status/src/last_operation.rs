@@ -10,7 +10,6 @@ use crate::exit_codes::exit_status;
 use crate::history_text::limit_ms;
 use crate::indexed_cib::IndexedCib;
 use crate::status_text::pending_state;
-use crate::summary_text::time;
 use crate::time::Time;
 
 /// A failed operation and its reason.
@@ -63,19 +62,10 @@ pub(crate) fn describe_failures<'a>(
     let descriptions = known.iter().map(|(Failure { operation, words, count }, nodes)| {
         let is_repeated = (2..model::Score::INFINITY.value().into()).contains(count);
         let often = if is_repeated { format!(", {count} failures so far") } else { String::new() };
-        format!("its {operation} failed on {} ({words}){often}", join_names(nodes))
+        format!("its {operation} failed on {} ({words}){often}", crate::names::joined(nodes))
     });
     let descriptions: Vec<String> = descriptions.collect();
     (!descriptions.is_empty()).then(|| descriptions.join(", and "))
-}
-
-/// Joins names in the form `a, b and c`.
-pub(crate) fn join_names(names: &[&str]) -> String {
-    match names {
-        [] => String::new(),
-        [only] => (*only).to_owned(),
-        [first @ .., last] => format!("{} and {last}", first.join(", ")),
-    }
 }
 
 /// A running operation that changes a resource's state.
@@ -128,7 +118,7 @@ impl PendingOperation {
     /// `is being started on ser1 since …`.
     pub(crate) fn predicate(&self) -> String {
         let done = past_participle(&self.operation).unwrap_or_default();
-        let since = self.start_time.map(|at| format!(" since {}", time(at.unix_secs())));
+        let since = self.start_time.map(|at| format!(" since {}", clock::local(at.unix_ms())));
         format!("is being {done} on {}{}", self.node, since.unwrap_or_default())
     }
 
@@ -179,7 +169,7 @@ fn past_participle(operation: &str) -> Option<&'static str> {
 mod tests {
     use model::WallTime;
 
-    use super::{IndexedCib, PendingOperation, clock, describe_failures, time};
+    use super::{IndexedCib, PendingOperation, clock, describe_failures};
 
     fn document(operation: &str) -> cib::Element {
         let state = |name: &str| {
@@ -219,7 +209,10 @@ mod tests {
             PendingOperation::of(&IndexedCib::new(&document(pending)), "web", &nodes, None)
                 .unwrap()
                 .predicate();
-        assert_eq!(descriptions, format!("is being started on n2 since {}", time(1_000)));
+        assert_eq!(
+            descriptions,
+            format!("is being started on n2 since {}", clock::local(1_000_000))
+        );
         let done = pending.replace("-1", "0");
         assert_eq!(
             PendingOperation::of(&IndexedCib::new(&document(&done)), "web", &nodes, None),

@@ -15,13 +15,18 @@ pub fn problems(status: &Status) -> Vec<Problem> {
     let problem = |node: &NodeStatus| {
         let (name, names) = (&node.name, list(node.running.iter().map(String::as_str))?);
         let promotions = list(waiting_bundles(status, name)).map(|bundles| {
-            text!(". Promotions in {bundles} may wait until then, too, because the replica on {name} may \
-                 be promoted", bundles, name = Text::node(name))
+            text!(
+                ". Promotions in {bundles} may wait until then, too, because the replica on {name} \
+                 may be promoted",
+                bundles,
+                name = Text::node(name)
+            )
         });
         let promotions = promotions.unwrap_or_default();
         let message = text!(
-            "{name} was stopped and left {names} running, which no other node takes over until {name} is back, \
-             or you have switched that host off and typed 'pcs stonith confirm {name}'{promotions}",
+            "{name} was stopped and left {names} running, which no other node takes over until \
+             {name} is back, or you have switched that host off and typed 'pcs stonith confirm \
+             {name}'{promotions}",
             name = Text::node(name),
             names,
             promotions
@@ -75,8 +80,8 @@ pub fn before_stop(status: &Status, node: &str) -> Option<String> {
 /// left running.
 pub(crate) fn remedy(node: &str) -> String {
     format!(
-        "start the cluster there ('pcs cluster start {node}'), or switch that host off and say so \
-         ('pcs stonith confirm {node}')"
+        "start the cluster there ('pcs cluster start {node}'), or switch that host off and confirm \
+         that ('pcs stonith confirm {node}')"
     )
 }
 

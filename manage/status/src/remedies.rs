@@ -188,7 +188,7 @@ pub(crate) fn is_negative(constraint: &Element) -> bool {
 
 /// Returns the remedy that deletes a constraint. `condition` says when that is safe.
 fn delete(constraint: &str, condition: Option<&str>, cib: &IndexedCib<'_>) -> Remedy {
-    let mut advice = "Remove the constraint for good".to_owned();
+    let mut advice = "Remove the constraint permanently".to_owned();
     advice.extend(condition.map(|condition| format!(", but only if {condition}")));
     if cib.element(constraint).is_some_and(|element| is_shared(element, cib)) {
         advice.push_str("; it also applies to other resources");
@@ -290,7 +290,7 @@ fn for_location(constraint: &str, rule: Option<&Condition>, cib: &IndexedCib<'_>
         }
     }
     let is_ban = cib.element(constraint).is_some_and(is_negative);
-    remedies.push(delete(constraint, is_ban.then_some("its reason is gone"), cib));
+    remedies.push(delete(constraint, is_ban.then_some("it is no longer needed"), cib));
     remedies
 }
 
@@ -299,8 +299,10 @@ fn for_capacity(shortages: &[Shortage], node: &str, cib: &IndexedCib<'_>) -> Vec
     let enough =
         |one: &Shortage| format!("{}={}", one.attribute, one.total + one.needed - one.free);
     let words = ["pcs", "node", "utilization", node].map(str::to_owned).into_iter();
-    let raise =
-        Remedy::run("Only if the node has that much", words.chain(shortages.iter().map(enough)));
+    let raise = Remedy::run(
+        "Only if the node really has that capacity",
+        words.chain(shortages.iter().map(enough)),
+    );
     let frees_enough = |resource: &str, one: &Shortage| {
         one.users
             .iter()

@@ -50,7 +50,7 @@ impl StartFailure {
 
 impl std::fmt::Display for StartFailure {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let time = crate::summary_text::time(self.time.unix_secs());
+        let time = crate::clock::local(self.time.unix_ms());
         write!(f, "its start failed at {time}: {}", self.reason)
     }
 }

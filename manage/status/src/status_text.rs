@@ -38,7 +38,7 @@ pub fn listed(status: &Status) -> impl Iterator<Item = &ResourceStatus> + Clone 
 }
 
 /// Returns `true` unless the resource is an inactive orphan.
-fn is_listed(resource: &ResourceStatus) -> bool {
+pub(crate) fn is_listed(resource: &ResourceStatus) -> bool {
     !resource.orphaned || resource.active
 }
 

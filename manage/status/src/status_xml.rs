@@ -37,8 +37,7 @@ fn resources_of<'a>(
     scope: Scope<'_>,
 ) -> Element {
     let mut all = Element::new("resources");
-    // Top-level orphans are listed only while they are active.
-    let listed = shown.filter(|resource| !resource.orphaned || resource.active);
+    let listed = shown.filter(|resource| crate::status_text::is_listed(resource));
     for resource in listed.filter(|resource| scope.has_top_level(resource)) {
         one(status, resource, scope).into_iter().for_each(|element| all.push(element));
     }
@@ -201,7 +200,6 @@ fn node_type(kind: NodeKind) -> &'static str {
 }
 
 fn node(node: &NodeStatus) -> Element {
-    let member = node.kind == NodeKind::Member;
     let mut element = Element::new("node")
         .with("name", node.name.as_str())
         .with("id", node.id.as_str())
@@ -212,8 +210,8 @@ fn node(node: &NodeStatus) -> Element {
         .with("pending", boolean(node.pending))
         .with("unclean", boolean(node.unclean))
         .with("health", node.health.as_str());
-    if node.online && member {
-        element.set("feature_set", node.feature_set.as_deref().unwrap_or("<3.15.1"));
+    if let Some(feature_set) = crate::node_text::feature_set(node) {
+        element.set("feature_set", feature_set);
     }
     element.set("shutdown", boolean(node.shutdown));
     element.set("expected_up", boolean(node.expected_up));
@@ -450,13 +448,7 @@ pub fn everything(cib: &Element, seen: &ClusterSnapshot) -> Vec<Element> {
     ];
     all.extend(attributes(cib, status.nodes.iter()));
     all.extend(history(cib, status, &monitor::HistoryFilter::default()));
-    let failed: Vec<FailedAction> = status
-        .failed_operations
-        .iter()
-        .filter(|one| !one.is_masked_probe())
-        .map(FailedAction::of)
-        .collect();
-    all.extend(failures(&failed));
+    all.extend(failures(&crate::monitor_text::failures(status, Scope::default())));
     all.extend(tickets(cib, status));
     all.extend(bans(status, Scope::default(), ""));
     all

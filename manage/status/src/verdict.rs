@@ -15,7 +15,8 @@ use pengine::{ActionCause, PlannedAction};
 use crate::dependencies::{Dependencies, departure};
 use crate::history_text::failure_nodes;
 use crate::indexed_cib::IndexedCib;
-use crate::last_operation::{PendingOperation, describe_failures, join_names};
+use crate::last_operation::{PendingOperation, describe_failures};
+use crate::names::joined;
 use crate::no_node::{is_displaced_by_failure, is_excluded_by_failures, no_node};
 use crate::order_cycle::{self, OrderGraph};
 use crate::problem::Remedy;
@@ -157,7 +158,7 @@ fn of(
         (Some(root), [between @ .., name]) => {
             let through = match between {
                 [] => String::new(),
-                between => format!(" (through {})", join_names(between)),
+                between => format!(" (through {})", joined(between)),
             };
             format!(" because it needs {name}{through}. {name} {}", state(root))
         }
@@ -393,7 +394,7 @@ fn without_quorum(
         return None;
     }
     let (id, state) = (&subject.resource, state(subject));
-    let (here, away) = (join_names(&present), join_names(&absent));
+    let (here, away) = (joined(&present), joined(&absent));
     let owned = || absent.iter().map(|name| (*name).to_owned()).collect();
     let start = |nodes: &[&str]| {
         Remedy::run("Start the cluster there", [&["pcs", "cluster", "start"], nodes].concat())
@@ -413,7 +414,7 @@ fn without_quorum(
     let (stopped, lost): (Vec<&str>, Vec<&str>) =
         others.iter().partition(|name| was_stopped(cib, name));
     let were = |nodes: &[&str], verb: &str| {
-        format!("{} {} {verb}", join_names(nodes), if nodes.len() == 1 { "was" } else { "were" })
+        format!("{} {} {verb}", joined(nodes), if nodes.len() == 1 { "was" } else { "were" })
     };
     if lost.is_empty() && fenced.is_empty() && arbitrators.is_empty() {
         let text =
@@ -428,7 +429,7 @@ fn without_quorum(
     }
     if !fenced.is_empty() {
         parts.push(were(&fenced, "fenced and did not return yet"));
-        let names = join_names(&fenced);
+        let names = joined(&fenced);
         remedies.push(Remedy::manual(format!("Boot {names}, and start the cluster there")));
     }
     for name in arbitrators {
@@ -436,8 +437,9 @@ fn without_quorum(
         remedies.push(start(&[name]));
     }
     if !lost.is_empty() {
-        parts.push(format!("it may run on {}: ask there", join_names(&lost)));
-        remedies.push(Remedy::manual("If no other node answers, start them or repair the network"));
+        parts.push(format!("it may run on {}, so check the status there", joined(&lost)));
+        remedies
+            .push(Remedy::manual("If no other node responds, start them or repair the network"));
     }
     let text = format!("{id} does not run on {here} without a quorum; {}", parts.join("; "));
     Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text).with_remedies(remedies))
@@ -488,7 +490,7 @@ fn reason(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
             }
             let nodes = explanation.active_on.iter().map(String::as_str);
             let text = match describe_failures(cib, &explanation.resource, nodes) {
-                Some(how) => format!("{how}; repair that by hand first"),
+                Some(how) => format!("{how}; repair that manually first"),
                 None => "a failure blocks it".to_owned(),
             };
             Verdict::new(RootCause::Failure, text).with_remedies([remedies::cleanup(id)])

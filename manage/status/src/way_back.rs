@@ -180,7 +180,7 @@ impl LiveInfo {
             nodes => (nodes.clone(), format!("recover {}", nodes.join(" "))),
         };
         let condition = match missing.iter().map(String::as_str).collect::<Vec<_>>().as_slice() {
-            [] => "if this does not end".to_owned(),
+            [] => "if this persists".to_owned(),
             [one] => format!("if {one} is certainly off"),
             several => format!("if {} are certainly off", joined(several)),
         };
@@ -197,12 +197,12 @@ impl LiveInfo {
                 format!("{node} has newer changes than this node: {step} on {node}{note}")
             }
             WayBack::SilentMember { node } if self.quorate => format!(
-                "{node} cannot exchange messages with all members: if this does not end, type 'pcs \
-                 cluster stop --force' on {node}, although that can cost the others their quorum"
+                "{node} cannot exchange messages with all members: if this persists, type 'pcs \
+                 cluster stop --force' on {node}, although the other nodes may then lose quorum"
             ),
             WayBack::SilentMember { node } => format!(
-                "{node} does not say how new its configuration is: if this does not end, type 'pcs \
-                 cluster stop --force' on {node}"
+                "{node} does not report the version of its configuration: if this persists, type \
+                 'pcs cluster stop --force' on {node}"
             ),
             WayBack::NoCopy => "no node here has the configuration: if no other node returns, \
                                 restore a backup with 'pcs config restore'"

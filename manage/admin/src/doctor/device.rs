@@ -57,11 +57,12 @@ fn advice(facts: &Facts) -> Option<Problem> {
             "if the half of the nodes with the tie breaker is lost, the other half has no quorum"
         }
         (true, false) => {
-            "when the two nodes lose each other, both have quorum, and only fencing decides"
+            "if the connection between the two nodes fails, both have quorum, and only fencing \
+             decides"
         }
         (false, false) => "if half of the nodes are lost or cut off, the other half has no quorum",
     };
-    let remedy = "Add a vote in a third place: pcs quorum device add model net host=HOST \
+    let remedy = "Add a vote at a third location: pcs quorum device add model net host=HOST \
                   algorithm=ffsplit, or pcs cluster node add HOST --arbitrator";
     let problem = Problem::new(ProblemKind::EvenVotes, Severity::Notice, Subject::Cluster, message);
     Some(problem.with_remedy(Remedy::manual(remedy)))
@@ -131,7 +132,8 @@ fn on_node(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
             || has_address(&node.name)
     })?;
     let message = text!(
-        "the quorum device runs on the node {name}, so the loss of {name} also takes the device's vote",
+        "the quorum device runs on the node {name}, so the loss of {name} also removes the \
+         device's vote",
         name = Text::node(&node.name)
     );
     let remedy = "Set up the device on a host outside the cluster, then: pcs quorum device update \

@@ -52,7 +52,8 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 
 fn switched_off(facts: &Facts) -> Option<Problem> {
     let enable = ["pcs", "property", "set", "stonith-enabled=true"];
-    let is_off = "fencing is off: when nodes lose each other, a resource can run on both";
+    let is_off = "fencing is off: if the connection between two nodes fails, a resource can run on \
+                  both";
     let (kind, message, remedy) =
         match (facts.status.fencing, pcs::resource::config::can_fence(&facts.cib)) {
             (true, true) => return None,
@@ -111,7 +112,7 @@ fn disabled_devices(facts: &Facts) -> Vec<Problem> {
         device_problem(
             ProblemKind::FenceDeviceDisabled,
             id,
-            "is disabled, so it fences nobody",
+            "is disabled, so it cannot fence any node",
             remedy,
         )
     };
@@ -142,7 +143,7 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
             ),
             None => Remedy::run("Check that it responds", ["stonith_admin", "--query", &device.id]),
         };
-        let state = "has not fenced any node lately";
+        let state = "has not fenced any node recently";
         // Give only a notice for a device that is no node's first choice. It is used only if
         // another device fails, so a test fencing would not reach it.
         let severity = if targets.is_empty() { Severity::Notice } else { Severity::Warning };
@@ -187,7 +188,8 @@ fn race(facts: &Facts, forecasts: &Forecasts<'_>) -> Option<Problem> {
     let delays = (first_ms > 0)
         .then(|| text!(" (both fencings have a delay of {delay})", delay = Interval(first_ms)));
     let message = text!(
-        "two nodes that lose each other fence each other at once: both may be switched off{delays}",
+        "if the connection between the two nodes fails, they fence each other at once, and both \
+         may be switched off{delays}",
         delays = delays.unwrap_or_default()
     );
     let seconds = device::delay_ms(device, node).0.div_ceil(1_000) + LEAD_SECS;

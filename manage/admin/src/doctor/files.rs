@@ -77,7 +77,7 @@ fn corosync_confs(facts: &Facts) -> Vec<Problem> {
     let effect = if is_in_effect {
         "and the nodes already run with different settings"
     } else {
-        "which takes effect by its next start"
+        "which takes effect at its next start"
     };
     let problem = |(name, own): (&str, Vec<String>)| {
         let only = |one: &[String], other: &[String]| {
@@ -86,8 +86,8 @@ fn corosync_confs(facts: &Facts) -> Vec<Problem> {
         };
         let (theirs, ours) = (only(&own, &expected), only(&expected, &own));
         let message = text!(
-            "corosync.conf on the disk of {name} differs, {effect}: \
-             {name} has {theirs} where {good} has {ours}",
+            "corosync.conf on the disk of {name} differs, {effect}: {name} has {theirs} where \
+             {good} has {ours}",
             name = Text::node(name),
             effect,
             theirs = Text::quote(theirs),

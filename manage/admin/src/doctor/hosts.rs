@@ -45,14 +45,14 @@ pub(super) fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Proble
         || facts.remote_nodes.iter().any(|node| node.name == name && node.router.is_some());
     let (reason, remedy) = match reason {
         Unchecked::NotRoot => {
-            let message = "the hosts were not checked, because only root can ask them";
+            let message = "the hosts were not checked, because only root can query them";
             let remedy = Remedy::run("Run it as root", ["pcs", "cluster", "doctor"]);
             return Problem::new(kind, Severity::Notice, Subject::Cluster, message)
                 .with_remedy(remedy);
         }
         Unchecked::NoToken => ("this host has no token for it".to_owned(), authenticate()),
         Unchecked::OldVersion => (
-            "its pcsd is older and cannot tell".to_owned(),
+            "its pcsd is too old to report these facts".to_owned(),
             Remedy::manual(format!("Upgrade {name}")),
         ),
         Unchecked::Failed(error @ (PcsdError::NotAuthorized | PcsdError::OtherCertificate)) => {
@@ -70,7 +70,7 @@ pub(super) fn unchecked(facts: &Facts, name: &str, reason: &Unchecked) -> Proble
         kind,
         name,
         text!(
-            "{name} cannot be asked: {reason}",
+            "{name} cannot be checked: {reason}",
             name = Text::node(name),
             reason = Text::quote(reason)
         ),
@@ -87,7 +87,7 @@ pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) ->
     let skew_ms = (asked - host.time_ms).max(host.time_ms - answered);
     if skew_ms > CLOCK_SKEW_MAX_MS {
         let message = text!(
-            "the clock of {name} is {seconds} s off this one",
+            "the clock of {name} is {seconds} s off the clock of this host",
             name = Text::node(name),
             seconds = skew_ms / 1_000
         );
@@ -107,7 +107,8 @@ pub(super) fn clock_and_disks(facts: &Facts, name: &str, report: &HostReport) ->
         add(
             ProblemKind::DiskFull,
             message,
-            "Make room: a node that cannot write leaves the log".into(),
+            "Free some space, because a node that cannot write stops replicating the configuration"
+                .into(),
         );
     }
     problems

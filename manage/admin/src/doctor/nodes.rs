@@ -140,7 +140,7 @@ fn modes(facts: &Facts) -> impl Iterator<Item = Problem> {
         (
             facts.property("no-quorum-policy").is_some_and(|policy| policy == "ignore"),
             ProblemKind::UnsafeQuorumPolicy,
-            "no-quorum-policy=ignore lets both parts of a cut cluster run everything",
+            "no-quorum-policy=ignore lets both partitions of a split cluster run all resources",
             "no-quorum-policy=stop",
         ),
     ];
@@ -158,7 +158,8 @@ fn token(facts: &Facts) -> Option<Problem> {
 fn single_link(facts: &Facts) -> Option<Problem> {
     let nodes = &facts.info.membership.nodes;
     (nodes.len() > 1 && nodes.iter().all(|node| node.links.len() < 2)).then(|| {
-        let message = "one network link connects the nodes: one broken switch cuts the cluster";
+        let message = "only one network link connects the nodes, so one broken switch can split \
+                       the cluster";
         let addresses: Vec<String> = nodes.iter().map(|n| format!("{}=ADDRESS", n.name)).collect();
         let advice = format!("Add a second link: pcs cluster link add {}", addresses.join(" "));
         warning(ProblemKind::SingleLink, message, Remedy::manual(advice))

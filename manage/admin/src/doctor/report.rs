@@ -2,7 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::time::Time;
 
 /// The result of [`Session::doctor`](crate::Session::doctor). It is serialized to JSON as a list of
@@ -24,7 +24,8 @@ pub struct Finding<'a> {
     pub kind: ProblemKind,
     pub severity: Severity,
     pub subject: &'a Subject,
-    pub message: &'a str,
+    #[serde(flatten)]
+    pub message: &'a Text,
     pub time: Option<Time>,
     pub is_event: bool,
     pub reporters: &'a [String],

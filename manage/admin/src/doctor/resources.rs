@@ -68,8 +68,10 @@ fn unmonitored(id: &str, primitive: &Element) -> Option<Problem> {
     } else {
         Remedy::run("Enable its monitor", ["pcs", "resource", "manage", id, "--monitor"])
     };
-    let message =
-        text!("{id} is not monitored: nobody notices when it fails", id = Text::resource(id));
+    let message = text!(
+        "{id} is not monitored: the cluster does not notice when it fails",
+        id = Text::resource(id)
+    );
     Some(warning(ProblemKind::ResourceUnmonitored, id, message, remedy))
 }
 

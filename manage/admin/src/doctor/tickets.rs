@@ -175,10 +175,17 @@ fn overlap(
     }
     let (time, parts) = needed;
     (time > waits).then(|| {
-        let message = text!("the resources of ticket {ticket} may need {time} to stop ({parts}), but another site waits \
-             only {wait} (acquire-after) before it starts them", ticket = Text::ticket(ticket), time = Text::quote(text(time)), parts = Text::quote(parts), wait = Text::quote(text(waits)));
+        let message = text!(
+            "the resources of ticket {ticket} may need {time} to stop ({parts}), but another site \
+             waits only {wait} (acquire-after) before it starts them",
+            ticket = Text::ticket(ticket),
+            time = Text::quote(text(time)),
+            parts = Text::quote(parts),
+            wait = Text::quote(text(waits))
+        );
         let seconds = time.as_millis().div_ceil(1_000);
-        let change = format!("Lower those timeouts, or set 'acquire-after = {seconds}' for the ticket");
+        let change =
+            format!("Lower those timeouts, or set 'acquire-after = {seconds}' for the ticket");
         let subject = Subject::Ticket(ticket.to_owned());
         warning(ProblemKind::TicketOverlap, subject, message, edit_advice(name, &change))
     })
@@ -206,7 +213,7 @@ fn expiry_during_fencing(
     (longest >= left).then(|| {
         let message = text!(
             "ticket {ticket} can expire while one node fences the other: a fencing has taken \
-             {longest}s, and a renewal can wait only {left}s (expire less renewal-freq)",
+             {longest}s, and a renewal can wait only {left}s (expire minus renewal-freq)",
             ticket = Text::ticket(ticket),
             longest,
             left

@@ -35,7 +35,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
             return None;
         }
         let message = text!(
-            "a {action} of {id} took {took} ms, and has {limit} ms at most",
+            "a {action} of {id} took {took} ms, and its timeout is {limit} ms",
             action = Text::quote(action),
             id = Text::resource(id),
             took,
@@ -44,7 +44,7 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
         let (kind, subject) = (ProblemKind::TimeoutTooShort, Subject::Resource(id.to_owned()));
         let primitive = status::effective::with_template(&facts.cib, primitive);
         let command = timeout_command(&primitive, (id, action, interval_ms), took * 3 / 1_000 + 1)?;
-        let remedy = Remedy::run("Give it more time", command);
+        let remedy = Remedy::run("Raise the timeout", command);
         Some(Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy))
     };
     longest_runs(facts).into_iter().filter_map(problem).collect()

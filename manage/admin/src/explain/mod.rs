@@ -19,6 +19,7 @@ use pengine::explain::{ExplainScope, Explained, explain_into};
 use status::clock;
 use status::clone_verdict::CloneSummary;
 use status::indexed_cib::IndexedCib;
+use status::live::Hold;
 use status::time::Time;
 use status::verdict::{StateSource, Verdicts};
 
@@ -108,23 +109,10 @@ impl Session {
             }
         };
         report.is_filtered = is_live && self.is_filtered();
-        let (mut fenced, mut hold) = (Vec::new(), None);
-        let lacks_node = explained
-            .resources
-            .iter()
-            .flat_map(|one| &one.nodes)
-            .any(|one| !one.unavailable.is_empty());
-        if is_now && !document.get("have-quorum").is_some_and(model::is_true) {
-            let info = self.cluster()?.info()?;
-            if crate::fenced::mark_down(&mut document, &info)? {
-                explained = request.explain(&document);
-            }
-            fenced = info.fenced_nodes();
-            hold = info.hold;
-        } else if is_now && lacks_node {
-            // Access lists may hide the state from a user who can read the configuration.
-            hold = self.cluster()?.info().ok().and_then(|info| info.hold);
-        }
+        let (fenced, hold) = match is_now {
+            true => self.apply_absences(request, &mut document, &mut explained)?,
+            false => (Vec::new(), None),
+        };
         let is_held = hold.is_some();
         let mut cib = IndexedCib::new(&document).with_fenced(fenced).with_hold(hold);
         if is_live {
@@ -170,6 +158,29 @@ impl Session {
             }
         }
         Ok(ExplainReport { cib: Some(document), ..report })
+    }
+
+    /// Returns the fenced nodes, and the wait for an absent node. Without quorum the CIB does not
+    /// show fencings, so this adds them to `document` and explains it again.
+    fn apply_absences(
+        &mut self,
+        request: &ExplainRequest,
+        document: &mut Element,
+        explained: &mut Explained<()>,
+    ) -> Result<(Vec<String>, Option<Hold>)> {
+        if !document.get("have-quorum").is_some_and(model::is_true) {
+            let info = self.cluster()?.info()?;
+            if crate::fenced::mark_down(document, &info)? {
+                *explained = request.explain(document);
+            }
+            return Ok((info.fenced_nodes(), info.hold));
+        }
+        let mut nodes = explained.resources.iter().flat_map(|one| &one.nodes);
+        if nodes.all(|one| one.unavailable.is_empty()) {
+            return Ok((Vec::new(), None));
+        }
+        // Access lists may hide the state from a user who can read the configuration.
+        Ok((Vec::new(), self.cluster()?.info().ok().and_then(|info| info.hold)))
     }
 
     /// Explains a resource using only the part of the CIB that it depends on. Returns `None` if the

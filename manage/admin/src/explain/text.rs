@@ -49,7 +49,7 @@ impl ExplainReport {
         }
         lines.extend(self.fencing.iter().map(|action| format!("First: {}", action.line)));
         if !self.history.is_empty() {
-            lines.push("How it came here ('pcs status history' tells more):".to_owned());
+            lines.push("Recent events ('pcs status history' shows more):".to_owned());
             lines.extend(self.history.iter().map(|entry| format!("  {entry}")));
         }
         if self.is_filtered {

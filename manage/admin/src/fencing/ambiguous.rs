@@ -1,5 +1,7 @@
 //! Finds fence devices that control one machine, but would be used for several nodes.
 
+use status::problem::Text;
+use status::text;
 use std::fmt;
 
 use cib::Element;
@@ -20,14 +22,20 @@ pub struct AmbiguousDevice {
     pub nodes: Vec<String>,
 }
 
+impl AmbiguousDevice {
+    pub(super) fn describe(&self) -> Text {
+        text!(
+            "the fence device {device} controls one machine but is used for {nodes}, so it can \
+             switch off the wrong node",
+            device = Text::device(&self.device),
+            nodes = Text::nodes(&self.nodes)
+        )
+    }
+}
+
 impl fmt::Display for AmbiguousDevice {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (device, nodes) = (&self.device, self.nodes.join(", "));
-        write!(
-            f,
-            "the fence device {device} controls one machine but is used for {nodes}, so it can \
-             switch off the wrong node"
-        )
+        f.write_str(&self.describe())
     }
 }
 

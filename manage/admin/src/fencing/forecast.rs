@@ -94,8 +94,8 @@ impl<'a> Forecasts<'a> {
                     .map(|text| text!("; {text}", text = Text::quote(text)))
                     .unwrap_or_default();
                 let message = text!(
-                    "{target} cannot be fenced, so its resources are not recovered if it is lost: \
-                     {reason}{detail}",
+                    "{target} cannot be fenced, so its resources are not recovered if it is lost \
+                     ({reason}){detail}",
                     target = Text::node(target),
                     reason = Text::quote(reason),
                     detail
@@ -110,7 +110,7 @@ impl<'a> Forecasts<'a> {
                     doubts.chain(self.last_failure(target)).chain(self.wrong_machine(target));
                 let (severity, doubt, remedy) = doubts.max_by_key(|(severity, ..)| *severity)?;
                 let message = text!(
-                    "the fencing of {target} may fail: {doubt}",
+                    "the fencing of {target} may fail, because {doubt}",
                     target = Text::node(target),
                     doubt
                 );
@@ -289,7 +289,7 @@ impl<'a> Forecasts<'a> {
             self.facts.ambiguous.iter().find(|one| one.nodes.iter().any(|node| node == target))?;
         let advice =
             format!("Name its node: pcs stonith update {} pcmk_host_list=NODE", found.device);
-        Some((Severity::Warning, Text::quote(found), Remedy::manual(advice)))
+        Some((Severity::Warning, found.describe(), Remedy::manual(advice)))
     }
 
     /// Returns a warning if the last attempt to fence `target` failed. Manual confirmations are
@@ -308,7 +308,7 @@ impl<'a> Forecasts<'a> {
             let remedy = Remedy::run("Repair the device, then clear the failure", clear);
             (
                 Severity::Warning,
-                text!("its last attempt failed: {reason}", reason = Text::quote(&last.reason)),
+                text!("its last attempt failed ({reason})", reason = Text::quote(&last.reason)),
                 remedy,
             )
         })

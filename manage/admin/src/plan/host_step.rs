@@ -94,8 +94,8 @@ impl fmt::Display for HostStep {
             Self::WriteNewKeys { hosts } => ("Write new keys on", hosts),
             Self::CopyKeys { hosts } => ("Write the cluster's keys on", hosts),
             Self::CopyConf { hosts } => ("Write corosync.conf on", hosts),
-            Self::ReloadConf { hosts } => ("Let the cluster take it up where it runs:", hosts),
-            Self::Enable { hosts } => ("Let the cluster start with its host on", hosts),
+            Self::ReloadConf { hosts } => ("Reload it where the cluster runs:", hosts),
+            Self::Enable { hosts } => ("Enable the cluster at boot on", hosts),
             Self::Start { hosts } => ("Start the cluster on", hosts),
         };
         write!(f, "{action} {}", hosts.join(", "))

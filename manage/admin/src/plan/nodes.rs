@@ -213,7 +213,7 @@ fn quorum_loss(votes: Votes) -> Option<Problem> {
     let Votes { total, expected, needed, .. } = votes;
     (!votes.is_quorate() && total > 0).then(|| {
         let message = text!(
-            "the rest has no quorum: {total} of {expected} votes, {needed} are needed",
+            "the remaining nodes have no quorum: {total} of {expected} votes, {needed} are needed",
             total,
             expected,
             needed

@@ -10,7 +10,7 @@ const CHANGES_MAX: usize = 20;
 /// Formats a plan as lines of text.
 pub fn lines(stages: &[Stage]) -> Vec<String> {
     if stages.is_empty() {
-        return vec!["Nothing to do: the configuration is as asked already".to_owned()];
+        return vec!["Nothing to do: the configuration already has these settings".to_owned()];
     }
     let mut lines = Vec::new();
     for (at, stage) in stages.iter().enumerate() {
@@ -44,7 +44,7 @@ fn of(stage: &Stage) -> Vec<String> {
     }
     titled("The cluster would:", &stage.actions, &mut lines);
     titled("It would no longer:", &stage.prevented, &mut lines);
-    titled("It is about to do anyway:", &stage.anyway, &mut lines);
+    titled("Regardless of this change, it will:", &stage.anyway, &mut lines);
     if !stage.actions.is_empty() && stage.actions.iter().all(|action| !action.blocked) {
         lines.push(time(&stage.time));
     }
@@ -90,10 +90,10 @@ fn consequence(one: &Consequence) -> String {
         details => format!("{} {} ({details})", one.verb, one.subject),
     };
     if let Some(ms) = one.down_ms {
-        line.push_str(&format!(", away for about {}", Interval(ms).readable()));
+        line.push_str(&format!(", unavailable for about {}", Interval(ms).readable()));
     }
     if one.blocked {
-        line.push_str(", but that can't be done now");
+        line.push_str(", but that is not possible now");
     }
     if let Some(reason) = &one.reason {
         line.push_str(&format!(", because: {reason}"));
@@ -104,7 +104,7 @@ fn consequence(one: &Consequence) -> String {
 /// Formats the estimated duration of a step.
 pub fn time(timing: &Timing) -> String {
     let known = match timing.ms {
-        0 if !timing.unknown.is_empty() => "How long it takes is not known yet".to_owned(),
+        0 if !timing.unknown.is_empty() => "The duration is not known yet".to_owned(),
         ms => format!("It takes about {}", Interval(ms).readable()),
     };
     match timing.unknown.as_slice() {

@@ -50,11 +50,11 @@ pub(super) enum Refusal {
     NoMembership,
     #[error("cluster is not waiting for nodes to establish quorum")]
     NotWaiting,
-    #[error("{0} is no node of this cluster")]
+    #[error("{0} is not a node of this cluster")]
     UnknownNode(String),
     #[error("{0} is not lost: its heartbeats arrive")]
     Member(String),
-    #[error("{0} is missing, too: name every node that is lost for ever, and start the others")]
+    #[error("{0} is missing, too: name every node that is permanently lost, and start the others")]
     Unnamed(String),
     #[error(
         "{node} is not off: {sign}. Repair the connection to {node}, stop it with 'pcs cluster stop \
@@ -68,9 +68,9 @@ pub(super) enum Refusal {
     )]
     Serving { node: String, sign: SignOfLife },
     #[error(
-        "{} of the {voters} nodes that hold the configuration are missing ({}), and may go on \
-         without this one. Start them, or repair the network. If they are lost for ever, type 'pcs \
-         quorum recover {}'",
+        "{} of the {voters} nodes that hold the configuration are missing ({}), and may continue \
+         without this node. Start them, or repair the network. If they are permanently lost, type \
+         'pcs quorum recover {}'",
         absent.len(), absent.join(", "), missing.join(" ")
     )]
     NeedsRecover { voters: usize, absent: Vec<String>, missing: Vec<String> },
@@ -79,11 +79,11 @@ pub(super) enum Refusal {
     Obstacle(String),
     #[error(
         "the cluster still waits for {}, which corosync.conf no longer lists, and this command \
-         cannot ask what is off; type 'pcs quorum {command}' instead",
+         cannot ask you to confirm that it is off; type 'pcs quorum {command}' instead",
         removed.join(", ")
     )]
     RemovedVoters { removed: Vec<String>, command: String },
-    #[error("a node has joined or left meanwhile; look at 'pcs status' again")]
+    #[error("a node has joined or left meanwhile; check 'pcs status' again")]
     MembersChanged,
     #[error(
         "{node} may still run resources. Make sure that it is off, type 'pcs stonith confirm \
@@ -92,13 +92,14 @@ pub(super) enum Refusal {
     Unconfirmed { node: String },
     #[error(
         "another missing node may have restarted {node}, and its second fencing has failed \
-         ({reason}). No node was given up. Switch {node} off by hand, leave the other missing \
+         ({reason}). No node was excluded. Switch {node} off by hand, leave the other missing \
          nodes off, and type 'pcs quorum {command} --force'"
     )]
     NotFencedAgain { node: String, reason: String, command: String },
     #[error(
-        "{node} is up, and has left {} running. {}Switch {node} off, or stop that by hand and then \
-         stop pcsd there, which does not notice a stop by hand. Then repeat this command",
+        "{node} is up, and has left {} running. {}Switch {node} off, or stop those resources \
+         manually and then stop pcsd there, because it does not notice a manual stop. Then repeat \
+         this command",
         resources.join(", "),
         start_advice(node, *is_removed)
     )]
@@ -115,7 +116,8 @@ pub(super) enum Refusal {
     )]
     Unprobed { node: String },
     #[error(
-        "the members of this partition have {present} votes, fewer cannot be expected; nothing was done"
+        "the members of this partition have {present} votes, so the expected votes cannot be \
+         lower; nothing was done"
     )]
     TooFewVotes { present: u32 },
     #[error(

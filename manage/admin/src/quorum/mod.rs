@@ -106,11 +106,11 @@ fn nobody_given_up(switched_off: &[String], info: &LiveInfo) -> String {
     let (back, off): (Vec<&String>, Vec<&String>) = switched_off
         .iter()
         .partition(|name| info.nodes.iter().any(|node| node.member && node.name == **name));
-    let mut text = "No node was given up".to_owned();
+    let mut text = "No node was excluded".to_owned();
     if !off.is_empty() {
         text = format!(
             "{text}, but {} {} switched off. A node that can return may have newer changes, so \
-             switch it on instead of giving it up",
+             switch it on instead of excluding it",
             quoted(&off),
             plural(off.len(), "was", "were"),
         );
@@ -126,8 +126,8 @@ fn nobody_given_up(switched_off: &[String], info: &LiveInfo) -> String {
 fn with_fencings(error: Error, switched_off: &[String]) -> Error {
     let Error::Refused { message, code } = &error else { return error };
     let mut message = message
-        .replace("nothing was done", "no node was given up")
-        .replace("Nothing was done", "No node was given up");
+        .replace("nothing was done", "no node was excluded")
+        .replace("Nothing was done", "No node was excluded");
     if !switched_off.is_empty() {
         message = format!("{message}. This command has already fenced {}", quoted(switched_off));
     }
@@ -138,7 +138,7 @@ fn with_fencings(error: Error, switched_off: &[String]) -> Error {
 fn with_unknown_outcome(error: Error) -> Error {
     let Error::Daemon(LiveError::Failed(why)) = &error else { return error };
     Error::Daemon(LiveError::Failed(format!(
-        "{why}. The missing nodes may or may not have been fenced or given up, so leave them off. \
+        "{why}. The missing nodes may or may not have been fenced or excluded, so leave them off. \
          Look at 'pcs status', and repeat this command if the cluster still waits for them"
     )))
 }
@@ -510,7 +510,7 @@ impl Partition for Session {
         self.send_recovery(&request).map_err(|error| with_fencings(error, &switched_off))?;
         if !unfenced.is_empty() {
             self.warn(Progress::Action(format!(
-                "Warning: {} {} not fenced; the cluster takes your word that {} off",
+                "Warning: {} {} not fenced; the cluster relies on your confirmation that {} off",
                 quoted(&unfenced),
                 plural(unfenced.len(), "was", "were"),
                 plural(unfenced.len(), "it is", "they are"),
@@ -546,9 +546,9 @@ mod tests {
         let n2 = LiveNode { id: 2, name: "n2".to_owned(), member: true, ..LiveNode::default() };
         let n3 = LiveNode { id: 3, name: "n3".to_owned(), ..LiveNode::default() };
         let info = LiveInfo { nodes: vec![n2, n3], ..LiveInfo::default() };
-        assert_eq!(nobody_given_up(&[], &info), "No node was given up");
+        assert_eq!(nobody_given_up(&[], &info), "No node was excluded");
         let text = nobody_given_up(&["n2".to_owned()], &info);
-        assert_eq!(text, "No node was given up. 'n2' was fenced, but has returned");
+        assert_eq!(text, "No node was excluded. 'n2' was fenced, but has returned");
         let text = nobody_given_up(&["n2".to_owned(), "n3".to_owned()], &info);
         for part in ["but 'n3' was switched off", "switch it on", "'n2' was fenced, but has"] {
             assert!(text.contains(part), "{text}");
@@ -561,9 +561,9 @@ mod tests {
         let refusal = || RecoveryRequest::Unblock.error(&why, ExitCode::TempFail);
         let error = with_fencings(refusal(), &["n2".to_owned(), "n3".to_owned()]);
         assert_eq!(error.exit_code(), ExitCode::TempFail);
-        let end = "no node was given up, try again. This command has already fenced 'n2', 'n3'";
+        let end = "no node was excluded, try again. This command has already fenced 'n2', 'n3'";
         assert!(error.to_string().ends_with(end), "{error}");
         let error = with_fencings(refusal(), &[]);
-        assert!(error.to_string().ends_with("no node was given up, try again"), "{error}");
+        assert!(error.to_string().ends_with("no node was excluded, try again"), "{error}");
     }
 }

@@ -257,7 +257,7 @@ mod tests {
             assert_eq!(partition.steps, ["check", "off n2", "check"]);
             assert_eq!(error.exit_code(), ExitCode::Error);
             let forced = "'pcs quorum recover n2 n3 n4 --force'";
-            for part in [reason, "No node was given up", "Switch n2 off by hand", forced] {
+            for part in [reason, "No node was excluded", "Switch n2 off by hand", forced] {
                 assert!(error.to_string().contains(part), "{error}");
             }
         }

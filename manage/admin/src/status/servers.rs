@@ -7,7 +7,6 @@ use pcs::director::Director;
 use pengine::status::NodeStatus;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
-
 use status::time::Time;
 
 use super::value::ClusterState;

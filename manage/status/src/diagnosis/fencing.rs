@@ -11,7 +11,7 @@ pub(super) fn problems(snapshot: &ClusterSnapshot) -> Vec<Problem> {
     let problem = |fencing: &Fencing| {
         let Fencing { action, target, reason, .. } = fencing;
         let mut message = text!(
-            "the last {action} of {target} by fencing failed: {reason}",
+            "the last {action} of {target} by fencing failed ({reason})",
             action = Text::quote(action),
             target = Text::node(target),
             reason = Text::quote(reason)
@@ -21,7 +21,7 @@ pub(super) fn problems(snapshot: &ClusterSnapshot) -> Vec<Problem> {
                 message = text!(
                     "{message}; this is over: {end}",
                     message,
-                    end = Text::quote(resolution.describe(target))
+                    end = resolution.describe(target)
                 );
                 Resolution::remedy(target)
             }

@@ -21,7 +21,6 @@ use crate::problem::{Problem, ProblemKind, Subject, Text};
 use crate::remote_nodes::RemoteNode;
 use crate::seen::ClusterSnapshot;
 use crate::text;
-
 use crate::tickets::Ticket;
 use crate::time::Time;
 

@@ -12,7 +12,6 @@ use crate::names::some_resources;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::start_failure::StartFailure;
 use crate::text;
-
 use crate::time::Time;
 
 /// The time for which the node daemon can still report an open port of pcsd after the host went off.
@@ -115,7 +114,8 @@ pub(super) fn problems(
         if needs_word && matches!(presence, Presence::NotRunning | Presence::HostUp) {
             // A start does not help a node that was stopped because it has no connections.
             problem.message = text!(
-                "{message}; if it cannot rejoin, switch it off and type 'pcs stonith confirm {name}'",
+                "{message}; if it cannot rejoin, switch it off and type 'pcs stonith confirm \
+                 {name}'",
                 message = problem.message,
                 name = Text::node(name)
             );
@@ -226,7 +226,8 @@ pub(super) fn explains_absence(problem: &Problem, node: &str) -> bool {
 /// Returns the remedy for a node that receives no packets from nodes that run the cluster.
 pub(super) fn open_own_port(info: &LiveInfo) -> Remedy {
     Remedy::manual(format!(
-        "Open the cluster's port, as a rule 5405, for UDP and TCP on {}, or else on the other nodes",
+        "Open the cluster's port, by default 5405, for UDP and TCP on {}, or else on the other \
+         nodes",
         info.local_node
     ))
 }
@@ -271,103 +272,41 @@ fn describe(
     switch_on: &str,
 ) -> Option<Problem> {
     let (kind, since, departure) = describe_exit(exit);
-    let start = |advice| Some(Remedy::run(advice, ["pcs", "cluster", "start", name]));
-    let open_ports = || {
-        let advice = format!("Open the cluster's port, as a rule 5405, for UDP and TCP on {name}");
-        Some(Remedy::manual(advice))
-    };
-    // Use this neutral text for a node whose daemon has started again, because its earlier stop or
-    // fencing no longer explains the absence.
-    let absent = since.map_or_else(
-        || "not a member".into(),
-        |at| text!("not a member since {time}", time = Text::time(at)),
-    );
-    let (kind, text, remedy) = match (presence, exit) {
-        (Presence::Explained, _) if waiting.is_empty() => return None,
-        (Presence::Explained, _) => (ProblemKind::NodeUnreachable, absent, None),
-        (Presence::Joining, _) => {
-            (ProblemKind::NodeJoining, "answers again and is joining".into(), None)
+    let (kind, text, remedy) = match presence {
+        Presence::Explained if waiting.is_empty() => return None,
+        Presence::Joining => {
+            (ProblemKind::NodeJoining, "responds again and is joining".into(), None)
         }
-        (Presence::OneWay, _) => {
-            let text = text!("{absent}; its packets arrive, but ours do not reach it", absent);
-            (ProblemKind::NodeUnreachable, text, open_ports())
+        Presence::Explained => (ProblemKind::NodeUnreachable, absence(since, ""), None),
+        Presence::OneWay | Presence::Blocked => {
+            let cause = match presence {
+                Presence::OneWay => "; its packets arrive, but those of this node do not reach it",
+                _ => {
+                    "; the cluster runs there, but its packets do not arrive: a firewall or the \
+                     network drops them"
+                }
+            };
+            let advice =
+                format!("Open the cluster's port, by default 5405, for UDP and TCP on {name}");
+            (ProblemKind::NodeUnreachable, absence(since, cause), Some(Remedy::manual(advice)))
         }
-        (Presence::Blocked, _) => {
-            let text = text!(
-                "{absent}; the cluster runs there, but its packets do not arrive: a firewall or the network drops them",
-                absent
-            );
-            (ProblemKind::NodeUnreachable, text, open_ports())
-        }
-        (Presence::StartFailed(failure), _) => {
-            let text = text!(
-                "{absent}; the cluster does not run there, because {failure}",
-                absent,
-                failure = Text::quote(failure)
-            );
+        Presence::StartFailed(failure) => {
+            let state = absence(since, "; the cluster does not run there");
+            let text = text!("{state}, because {failure}", state, failure = Text::quote(failure));
             (
                 ProblemKind::NodeStartFailed,
                 text,
-                start("Correct that, then start the cluster there"),
+                Some(start("Correct that, then start the cluster there", name)),
             )
         }
-        (
-            Presence::Leaving | Presence::NotRunning | Presence::HostUp | Presence::Unknown,
-            Exit::Stopped(_),
-        ) => (kind, departure, start("Start the cluster there")),
-        (Presence::Leaving, _) => (kind, text!("{departure}; it is leaving", departure), None),
-        (Presence::NotRunning, _) => {
-            let text =
-                text!("{departure}; its host is up, but the cluster does not run there", departure);
-            (kind, text, start("Start the cluster there"))
+        Presence::Leaving
+        | Presence::NotRunning
+        | Presence::HostUp
+        | Presence::HostDown
+        | Presence::Unknown => {
+            let (state, remedy) = state_since_exit(name, exit, presence, switch_on);
+            (kind, text!("{departure}{state}", departure, state), remedy)
         }
-        (Presence::HostUp, _) => {
-            let text = text!(
-                "{departure}; its pcsd's port is open, but no packets of the cluster arrive: the cluster does \
-                 not run there, the host hangs, or a firewall drops them",
-                departure
-            );
-            (kind, text, start("If the cluster does not run there, start it"))
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.cuts_off => {
-            let remedy =
-                Remedy::manual("Check its power and its network. It is unfenced when it returns");
-            (kind, text!("{departure}; it may still be running", departure), Some(remedy))
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing))
-            if fencing.action == "off" || fencing.stays_off =>
-        {
-            (kind, departure, Some(Remedy::run(switch_on, ["stonith_admin", "--unfence", name])))
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::Fenced(fencing)) if fencing.is_kept_off => {
-            let text = "the cluster switches it on when it can continue without the missing nodes";
-            (
-                kind,
-                text!("{departure}; {text}", departure, text),
-                Some(Remedy::manual("Leave it off until then")),
-            )
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::Fenced(_)) => {
-            let remedy = Remedy::manual("If it does not finish booting, look at its console");
-            (kind, text!("{departure}; it has not returned yet", departure), Some(remedy))
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::Confirmed(_)) => {
-            (kind, departure, Some(Remedy::manual("Boot it when it is repaired")))
-        }
-        (Presence::HostDown | Presence::Unknown, Exit::NotFencedAgain(_)) => {
-            let text =
-                text!("{departure}; it may be running, although it was fenced before", departure);
-            let advice = "Switch it off by hand, then say so";
-            (kind, text, Some(Remedy::run(advice, ["pcs", "stonith", "confirm", name])))
-        }
-        (Presence::HostDown, _) => {
-            let text = text!(
-                "{departure}; neither packets arrive nor does its pcsd answer: it is off, or the network is cut",
-                departure
-            );
-            (kind, text, Some(Remedy::manual("Check its power and its network")))
-        }
-        (Presence::Unknown, _) => (kind, text!("{departure}; no packets arrive", departure), None),
     };
     let waits = match waiting {
         [] => Text::default(),
@@ -387,6 +326,70 @@ fn describe(
         text!("{name}: {text}{waits}", name = Text::node(name), text, waits),
     );
     Some(Problem { time: since.map(Time::from_unix_secs), remedy, ..problem })
+}
+
+/// Describes a node whose daemon has started again, so that its earlier stop or fencing no longer
+/// explains the absence.
+fn absence(since: Option<i64>, cause: &'static str) -> Text {
+    match since {
+        Some(at) => text!("not a member since {time}{cause}", time = Text::time(at), cause),
+        None => text!("not a member{cause}", cause),
+    }
+}
+
+fn start(advice: &str, node: &str) -> Remedy {
+    Remedy::run(advice, ["pcs", "cluster", "start", node])
+}
+
+/// Returns the clause that follows the description of a node's departure, and the remedy.
+fn state_since_exit(
+    name: &str,
+    exit: Exit<'_>,
+    presence: Presence<'_>,
+    switch_on: &str,
+) -> (&'static str, Option<Remedy>) {
+    let manual = |advice| Some(Remedy::manual(advice));
+    let start = |advice| Some(start(advice, name));
+    let is_down = matches!(presence, Presence::HostDown);
+    match (presence, exit) {
+        (_, Exit::Stopped(_)) if !is_down => ("", start("Start the cluster there")),
+        (Presence::Leaving, _) => ("; it is leaving", None),
+        (Presence::NotRunning, _) => (
+            "; its host is up, but the cluster does not run there",
+            start("Start the cluster there"),
+        ),
+        (Presence::HostUp, _) => (
+            "; its pcsd's port is open, but no packets of the cluster arrive: the cluster does not \
+             run there, the host hangs, or a firewall drops them",
+            start("If the cluster does not run there, start it"),
+        ),
+        (_, Exit::Fenced(fencing)) if fencing.cuts_off => (
+            "; it may still be running",
+            manual("Check its power and its network. It is unfenced when it returns"),
+        ),
+        (_, Exit::Fenced(fencing)) if fencing.action == "off" || fencing.stays_off => {
+            ("", Some(Remedy::run(switch_on, ["stonith_admin", "--unfence", name])))
+        }
+        (_, Exit::Fenced(fencing)) if fencing.is_kept_off => (
+            "; the cluster switches it on when it can continue without the missing nodes",
+            manual("Leave it off until then"),
+        ),
+        (_, Exit::Fenced(_)) => (
+            "; it has not returned yet",
+            manual("If it does not finish booting, look at its console"),
+        ),
+        (_, Exit::Confirmed(_)) => ("", manual("Boot it when it is repaired")),
+        (_, Exit::NotFencedAgain(_)) => {
+            let advice = "Switch it off by hand, then confirm that";
+            let remedy = Remedy::run(advice, ["pcs", "stonith", "confirm", name]);
+            ("; it may be running, although it was fenced before", Some(remedy))
+        }
+        _ if is_down => (
+            "; no packets arrive and its pcsd does not respond, so it is off or disconnected",
+            manual("Check its power and its network"),
+        ),
+        _ => ("; no packets arrive", None),
+    }
 }
 
 /// Returns the kind of problem, the time and the description of a node's departure.

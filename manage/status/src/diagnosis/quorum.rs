@@ -160,7 +160,7 @@ fn shortfall(quorum: &Quorum) -> Text {
         (Some(ByLog::OthersNotSeen), _) => "; but the missing nodes were not seen since the start",
         (_, Some(Some(DeviceVote::Denied))) => "; the quorum device denies its vote",
         (_, Some(Some(DeviceVote::Unreachable))) => "; the quorum device is unreachable",
-        (_, Some(None)) => "; the quorum device has not answered",
+        (_, Some(None)) => "; the quorum device has not responded",
         _ => "",
     };
     if total >= needed && !cause.is_empty() {
@@ -232,7 +232,7 @@ mod tests {
         info.log.way_back = Some(WayBack::SilentMember { node: "n3".to_owned() });
         let blocked = problem(&info);
         assert_eq!(blocked.severity, Severity::Critical);
-        let end = "type 'pcs cluster stop --force' on n3, although that can cost the others their \
+        let end = "type 'pcs cluster stop --force' on n3, although the other nodes may then lose \
                    quorum";
         assert!(blocked.message.ends_with(end), "{blocked}");
     }

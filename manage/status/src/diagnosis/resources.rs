@@ -10,7 +10,6 @@ use crate::failures::failure_time;
 use crate::names::{node_list, some_resources};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::text;
-
 use crate::time::Time;
 
 /// The fail count at which a resource is considered to be in a restart loop.
@@ -103,7 +102,7 @@ impl Failures<'_> {
             (ProblemKind::ResourceBlocked, Severity::Critical, message, remedy)
         } else if let Some(repetition) = self.repetition(status, now).filter(|_| is_wanted) {
             let message = text!(
-                "{id} is in a restart loop: it has failed {repetition}; last, {cause}",
+                "{id} is in a restart loop: it has failed {repetition}; most recently, {cause}",
                 id = Text::resource(id),
                 repetition,
                 cause

@@ -96,7 +96,8 @@ fn awaits_fencing(awaited: &AwaitedNode, paused: &[&Lockspace]) -> Problem {
         }
         FencingState::Failed | FencingState::NoDevice | FencingState::Disabled => {
             let advice = format!(
-                "Confirm only after you have switched {node} off, or the shared data is damaged"
+                "Confirm only after you have switched {node} off, or the shared data may be \
+                 corrupted"
             );
             problem.with_remedy(Remedy::run(advice, ["pcs", "stonith", "confirm", node]))
         }
@@ -144,7 +145,7 @@ fn awaits_log(paused: &[&Lockspace]) -> Option<Problem> {
 
 fn expelled(node: &str, kept: &[&Lockspace]) -> Problem {
     let message = text!(
-        "{node} still has {lockspaces} but is no longer a member, so its programs wait for ever",
+        "{node} still has {lockspaces} but is no longer a member, so programs that use it hang",
         node = Text::node(node),
         lockspaces = named(kept)
     );
@@ -157,8 +158,8 @@ fn expelled(node: &str, kept: &[&Lockspace]) -> Problem {
 fn unfenced(lockspaces: &[&Lockspace]) -> Option<Problem> {
     let subject = Subject::Lockspace(lockspaces.first()?.name.clone());
     let message = text!(
-        "fencing is switched off while the nodes use {lockspaces}: new mounts are refused, and the loss of a \
-         member pauses locking until you confirm that it is off",
+        "fencing is switched off while the nodes use {lockspaces}: new mounts are refused, and the \
+         loss of a member pauses locking until you confirm that it is off",
         lockspaces = named(lockspaces)
     );
     let command = ["pcs", "property", "set", "stonith-enabled=true"];

@@ -27,9 +27,9 @@ fn one_lost_node_is_one_problem_for_all_its_lockspaces() {
     let texts: Vec<String> = problems(&all, true).iter().map(ToString::to_string).collect();
     assert_eq!(
         texts,
-        ["locking in lockspaces lvm_global, web is paused until the lost node n3 is confirmed \
-          off: its fencing has failed (login denied). Confirm only after you have switched n3 \
-          off, or the shared data is damaged: pcs stonith confirm n3"]
+        ["locking in lockspaces lvm_global, web is paused until the lost node n3 is \
+                 confirmed off: its fencing has failed (login denied). Confirm only after you have \
+                 switched n3 off, or the shared data may be corrupted: pcs stonith confirm n3"]
     );
 }
 

@@ -142,7 +142,8 @@ impl Problem {
         );
         let cleanup = ["pcs", "resource", "cleanup"].into_iter();
         let remedy = Remedy::run(
-            "Give the node up with 'pcs cluster kill' there, or fix the cause and retry the stop",
+            "Kill the cluster on that node with 'pcs cluster kill', or fix the cause and retry the \
+             stop",
             cleanup.chain(stuck.first().map(String::as_str)),
         );
         let subject = Subject::Node(node.to_owned());
@@ -154,7 +155,7 @@ impl Problem {
 impl Remedy {
     /// Returns the remedy for a node whose fencing cannot succeed.
     pub(crate) fn confirm_off(node: &str) -> Self {
-        let advice = format!("If you have made sure that {node} is off, say so");
+        let advice = format!("If you have made sure that {node} is off, confirm it");
         Self::run(advice, ["pcs", "stonith", "confirm", node])
     }
 

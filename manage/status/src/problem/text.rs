@@ -165,7 +165,7 @@ impl Text {
 
     /// Formats a time in seconds since the Unix epoch, as all our own messages do.
     pub fn time(seconds: i64) -> Self {
-        Self::from_parts(crate::summary_text::time(seconds), &[])
+        Self::from_parts(crate::clock::local(seconds.saturating_mul(1_000)), &[])
     }
 
     /// Wraps text that comes from elsewhere, such as a path, a setting or the error of an agent.

@@ -139,8 +139,8 @@ pub fn warnings_before_stop(cib: &Element, status: &Status, live: &LiveInfo) -> 
     };
     let warning = |node: RemoteNode| {
         format!(
-            "remote node {} has no connection and may run resources. If this stop costs the \
-             quorum, no node can stop them or fence it, so they keep running",
+            "remote node {} has no connection and may run resources. If quorum is lost by this \
+             stop, no node can stop them or fence it, so they keep running",
             node.name
         )
     };

@@ -105,7 +105,7 @@ fn missing_quorum_is_reported_for_the_actual_or_simulated_state() {
     let lost = [&changes[..], &[(r#"expected="down""#, r#"expected="member""#)]].concat();
     let now = verdict("partner", &lost, StateSource::Now).text;
     assert!(now.starts_with("partner does not run on n1 without a quorum"), "{now}");
-    assert!(now.contains("ask there"), "{now}");
+    assert!(now.contains("check the status there"), "{now}");
 }
 
 #[test]

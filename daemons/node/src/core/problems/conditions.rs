@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use crmd::core::Now;
 use model::WallTime;
-use status::live::Hold;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
 use status::time::Time;
@@ -32,8 +31,9 @@ impl NodeCore {
         all.extend(self.lockspaces.withdrawal_problems(&me));
         all.extend(self.lockspaces.volume_problems(&self.roster()));
         all.extend(self.may_lack_storage().then(|| {
-            let message = "a storage fence device has failed on this node, which may have been cut off \
-                           from its storage. It is unfenced when it runs nothing";
+            let message = "a storage fence device has failed on this node, which may have been cut \
+                           off from its storage. It is unfenced when all its resources have \
+                           stopped";
             let advice = "If its resources cannot write, stop them. End the standby with 'pcs node unstandby' afterwards";
             node_warning(ProblemKind::FencingIncident, &me, message)
                 .with_remedy(Remedy::run(advice, ["pcs", "node", "standby", &me]))
@@ -48,8 +48,8 @@ impl NodeCore {
             |why| critical(node_warning(ProblemKind::CannotContinueAlone, &me, Text::quote(why)));
         all.extend(self.why_not_alone().map(cannot_continue));
         all.extend(self.serving_node().map(|node| {
-            let Hold { reason, advice, .. } = self.hold_for_service(node);
-            critical(node_warning(ProblemKind::CannotContinueAlone, &me, Text::quote(reason)))
+            let (reason, advice) = self.describe_service(node);
+            critical(node_warning(ProblemKind::CannotContinueAlone, &me, reason))
                 .with_remedy(Remedy::manual(advice))
         }));
         all.extend(self.unwritten_decisions());
@@ -105,8 +105,9 @@ impl NodeCore {
     pub fn unwritten_decisions(&self) -> Vec<Problem> {
         let problem = |decision: &Decision| {
             let message = text!(
-                "{decision} was decided without quorum: it holds on the nodes that were here, and is \
-                 written when there is a quorum, unless the configuration was changed elsewhere",
+                "{decision} was decided without quorum. It applies on the nodes that were present, \
+                 and is stored when quorum returns, unless the configuration was changed \
+                 elsewhere",
                 decision = Text::quote(decision)
             );
             let node = decision.subject.node.clone().filter(|_| decision.repair.is_none());

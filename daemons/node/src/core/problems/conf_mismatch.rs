@@ -39,7 +39,8 @@ impl NodeCore {
         // versions do not publish their settings.
         let message = describe(&published.collect::<Vec<_>>()).unwrap_or(by_digest.message);
         let remedy = Remedy::manual(
-            "On a node whose file is right, run 'pcs cluster sync', then 'pcs cluster reload corosync'",
+            "On a node with the correct file, run 'pcs cluster sync', then 'pcs cluster reload \
+             corosync'",
         );
         let kind = ProblemKind::CorosyncConfMismatch;
         let problem = Problem::new(kind, Severity::Warning, Subject::Cluster, message);

@@ -53,8 +53,7 @@ impl NodeCore {
                 return self.handle_membership_warning(now, &warning, out);
             }
             Incident::LogRestored => restored(
-                "the log of the configuration was deleted while the cluster ran, and has been \
-                 written again"
+                "the replicated log was deleted while the cluster ran, and has been written again"
                     .into(),
             ),
             Incident::FilesRestored(paths) => restored(text!(

@@ -38,7 +38,11 @@ impl NodeCore {
         let is_connected = |node: &NodeId| self.peers.connected().contains(node);
         all.extend(self.peers.pings.late_peers().map(|node| {
             let name = self.name_of(node);
-            let message = text!("{name} sends heartbeats but does not respond, so the state of its resources is unknown", name = Text::node(&name));
+            let message = text!(
+                "{name} sends heartbeats but does not respond, so the state of its resources is \
+                 unknown",
+                name = Text::node(&name)
+            );
             critical(blocked(&name, message, "Look for a firewall or a wrong MTU"))
         }));
         let mut all: Vec<Condition> = all.into_iter().map(Condition::from).collect();
@@ -109,11 +113,12 @@ impl NodeCore {
                 Warning::OwnPause { ms, token_ms } => all.push(own(
                     ProblemKind::NodeStalled,
                     text!(
-                        "this node stood still for {ms} ms, with a token of {token_ms} ms",
+                        "this node was stalled for {ms} ms, with a token of {token_ms} ms",
                         ms,
                         token_ms
                     ),
-                    "Give it CPU or real-time scheduling, or raise token in corosync.conf",
+                    "Give the node more CPU time or real-time scheduling, or raise token in \
+                     corosync.conf",
                 )),
                 Warning::ControllerHung { ms } => all.push(node_warning(
                     ProblemKind::NodeStalled,
@@ -142,8 +147,8 @@ impl NodeCore {
                 Warning::QuorumOutdated { by } => all.push(own(
                     ProblemKind::CorosyncConfMismatch,
                     text!(
-                        "this node has older quorum settings than {by}, so it gets \
-                         no quorum by its own quorum device, tie breaker or two_node",
+                        "this node has older quorum settings than {by}, so it gets no quorum by \
+                         its own quorum device, tie breaker or two_node",
                         by = Text::node(by)
                     ),
                     &format!("On {by}, run 'pcs cluster sync', then 'pcs cluster reload corosync'"),
@@ -180,8 +185,8 @@ impl NodeCore {
                 }
                 Warning::Unheard { by } => all.extend(by.iter().map(|name| {
                     let message = text!(
-                        "heartbeats of {name} arrive here, but {name} cannot hear this node: \
-                         something drops the packets, such as a firewall on {name}",
+                        "heartbeats of {name} arrive here, but {name} does not receive those of \
+                         this node. They may be dropped by a firewall on {name}",
                         name = Text::node(name)
                     );
                     blocked(name, message, OPEN_PORT)
@@ -230,7 +235,7 @@ impl NodeCore {
         let source = others.first().cloned();
         let (from, to) = match &source {
             Some(source) => (source.as_str(), odd),
-            None => ("the node that is right", "the other node"),
+            None => ("the correctly configured node", "the other node"),
         };
         let restart = format!("then restart the cluster on {to}");
         let (kind, setting, advice) = match why {

@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use membership::raft::CommitBlocker;
 use model::NodeId;
 use status::live::{Hold, ObstacleKind};
+use status::problem::Text;
+use status::text;
 
 use crate::core::node_core::NodeCore;
 
@@ -26,7 +28,7 @@ impl NodeCore {
                 ),
             ),
             CommitBlocker::NotAdmitted => {
-                (ObstacleKind::NotAdmitted, "waiting for the DC to take this node in".to_owned())
+                (ObstacleKind::NotAdmitted, "waiting for the DC to admit this node".to_owned())
             }
             CommitBlocker::VotersMissing { .. } if is_removed => {
                 (ObstacleKind::Removed, "this node was removed from the cluster".to_owned())
@@ -60,21 +62,25 @@ impl NodeCore {
         service.or_else(|| promoted.map(|node| self.hold_for_promotion(node)))
     }
 
-    pub(super) fn hold_for_service(&self, node: NodeId) -> Hold {
-        let node = self.name_of(node);
-        let reason = format!(
-            "this node fences nobody and starts nothing: it cannot join {node}, whose pcsd reports \
-             that the cluster is in service there"
+    /// Returns the reason for the wait for a node that is in service, and the advice.
+    pub(super) fn describe_service(&self, node: NodeId) -> (Text, &'static str) {
+        let reason = text!(
+            "this node does not fence or start anything: it cannot join {node}, whose pcsd reports \
+             that the cluster is in service there",
+            node = Text::node(self.name_of(node))
         );
-        let advice = "Repair the cluster's links, or stop the cluster on this node".to_owned();
-        Hold { node, reason, advice }
+        (reason, "Repair the cluster's links, or stop the cluster on this node")
+    }
+
+    fn hold_for_service(&self, node: NodeId) -> Hold {
+        let (reason, advice) = self.describe_service(node);
+        Hold { node: self.name_of(node), reason: reason.into(), advice: advice.to_owned() }
     }
 
     fn hold_for_promotion(&self, node: NodeId) -> Hold {
         let node = self.name_of(node);
-        let reason = format!(
-            "{node} has continued without this node, and has the configuration that counts"
-        );
+        let reason =
+            format!("{node} has continued without this node, and has the current configuration");
         let advice = format!("Start the cluster on {node}, or repair the network");
         Hold { node, reason, advice }
     }
@@ -105,10 +111,10 @@ impl NodeCore {
         let advice = if missing.iter().all(was_stopped) {
             "they were stopped; type 'pcs cluster start --all'"
         } else if is_alone {
-            "this node hears nobody: either they are off, or this node is cut off (look at its \
-             network and at firewalls first)"
+            "this node receives no heartbeats, so they are off or this node is cut off (check its \
+             network and firewalls first)"
         } else {
-            "start them, unless it is this part of the cluster that is cut off"
+            "start them, unless this partition is cut off from them"
         };
         let (names, count) = (self.names(missing), missing.len());
         if count == voters {

@@ -49,11 +49,11 @@ fn failure_problem(me: &str, device: &DeviceStatus, failure: &DeviceFailure) -> 
         ),
         DeviceFailure::Closed => (QuorumDeviceUnreachable, server_log()),
         DeviceFailure::NoCredentials { .. } | DeviceFailure::ServerCertificate { .. } => {
-            (QuorumDeviceCertificate, renew("Make new certificates"))
+            (QuorumDeviceCertificate, renew("Create new certificates"))
         }
         DeviceFailure::ClientCertificate { .. } => (
             QuorumDeviceCertificate,
-            renew(&format!("Check the clock of {host}, or make new certificates")),
+            renew(&format!("Check the clock of {host}, or create new certificates")),
         ),
         DeviceFailure::TlsRequiredByServer => (QuorumDeviceSetting, update("Use TLS", "tls=on")),
         DeviceFailure::TlsNotOffered => (

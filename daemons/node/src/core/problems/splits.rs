@@ -39,7 +39,7 @@ impl HealedSplit {
 
     fn message(&self) -> Text {
         text!(
-            "split brain: {resources} ran on {nodes} at the same time, until the nodes met again",
+            "split brain: {resources} ran on {nodes} at the same time, until the nodes reconnected",
             resources = Text::list(self.resources.iter().map(Text::resource)),
             nodes = Text::list(self.nodes.iter().map(Text::node))
         )

@@ -5,7 +5,7 @@ use crmd::core::interface::{Fault, FencingProgress, UnknownContents};
 use crmd::core::options::Options;
 use crmd::core::waiting::Waiting;
 use membership::raft::CommitBlocker;
-use model::NodeName;
+use model::{NodeName, ResourceId};
 use status::live::Wait;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
@@ -57,162 +57,70 @@ impl NodeCore {
     fn describe_wait(&self, now: Now, waiting: Waiting) -> Wait {
         let after = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_add_unsigned(ms));
         let before = |ms: u64| Time::from_unix_ms(now.wall.0.saturating_sub_unsigned(ms));
-        let of_node = |kind, node: &NodeName, message| node_warning(kind, node.as_str(), message);
         let (mut end_time, mut waiting_resources) = (None, Vec::new());
-        let problem = match waiting {
+        let mut problem = match waiting {
             Waiting::FirstPlan { nodes, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
-
-                let message = text!("waiting for {names} to join, at most {seconds} s, before anything is started", names = Text::nodes(nodes), seconds = remaining_ms.div_ceil(1000));
-                let doubted = self.doubted_nodes().into_iter().map(|node| self.name_of(node));
-let message = match Text::nodes(doubted) {
-                    names if names.is_empty() => message,
-                    names => text!("{message}; {names} may have continued alone, and will then be fenced", message, names),
-                };
-                of_cluster(ProblemKind::AwaitingNodes, Severity::Notice, message)
+                self.first_plan_wait(Text::nodes(nodes), remaining_ms)
             }
             Waiting::TransitionDelay { elapsed_ms, remaining_ms } => {
                 end_time = Some(after(remaining_ms));
-                let message = text!("transition-delay holds back all new actions for another {seconds} s", seconds = remaining_ms.div_ceil(1000));
-                let command = ["pcs", "property", "set", "transition-delay=0s"];
-                of_cluster(ProblemKind::TransitionDelay, Severity::Notice, message)
-                    .with_time(before(elapsed_ms))
-                    .with_remedy(Remedy::run("To react without a delay", command))
+                transition_delay(remaining_ms).with_time(before(elapsed_ms))
             }
-            Waiting::Silent { node } => of_node(
-                ProblemKind::NodeUnresponsive,
-                &node,
-                text!("{node} has not yet said what it runs; the cluster assumes that its resources \
-                     still run", node),
-            ),
-            Waiting::Unresponsive { node, fault } => {
-                let cause = match fault {
-                    Fault::Executor => "its executor (lrmd) does not respond",
-                    Fault::Connection => "its heartbeats arrive, but its messages do not",
-                };
-                let message = text!("the state of the resources on {node} is unknown: {cause}; they start elsewhere \
-                     when {node} is fenced, or switched off", node, cause);
-                critical(of_node(ProblemKind::NodeUnresponsive, &node, message))
-            }
-            Waiting::NotJoined { node } => of_node(
-                ProblemKind::NodeUnresponsive,
-                &node,
-                text!("{node} sends heartbeats but has not joined, and gets no resources", node),
-            )
-            .with_remedy(Remedy::manual("Check its executor (lrmd), its firewall and its MTU")),
-            Waiting::NoQuorum { policy } => no_quorum(&policy),
-            Waiting::NoFenceDevice => of_cluster(
-                ProblemKind::NoFenceDevice,
-                Severity::Critical,
-                "no resource is started: stonith-enabled is true and there is no fence device",
-            )
-            .with_remedy(Remedy::manual(
-                "Create one with `pcs stonith create`, or, where data may be risked, \
-                 `pcs property set stonith-enabled=false`",
-            )),
             Waiting::Fencing { node, progress } => {
                 end_time = progress.retry_in_ms.map(after);
                 let start = progress.running_ms.filter(|_| progress.failure.is_none()).map(before);
                 Problem { time: start, ..self.fencing_wait(node.as_str(), progress) }
             }
-            Waiting::PlanFailed { reason } => of_cluster(
-                ProblemKind::SchedulerFailed,
-                Severity::Critical,
-                text!("the scheduler could not make a plan, nothing is changed: {reason}", reason = Text::quote(reason)),
-            ),
-            Waiting::Circle { actions } => of_cluster(
-                ProblemKind::OrderCycle,
-                Severity::Critical,
-                text!("order constraints make these wait for each other, so none of them is done: {actions}", actions = Text::quote(actions.join(", "))),
-            )
-            .with_remedy(Remedy::run(
-                "To see the constraints",
-                ["pcs", "constraint", "order", "config", "--full"],
-            )),
             Waiting::Operation { resource, node, action, since_ms, limit_ms, waiting } => {
-                let seconds = since_ms / 1000;
-                let running =
-                    text!("{action} of {resource} on {node} is under way for {seconds} s", action = Text::quote(&action), resource, node, seconds);
-                let (severity, message) = match limit_ms {
-                    // The operation has waited longer than its timeout. That can happen while it is
-                    // queued, because the timeout only begins when the agent starts.
-                    Some(limit) if since_ms > limit => (
-                        Severity::Warning,
-                        text!("{action} of {resource} was asked of {node} {seconds} s ago, which has \
-                             not begun it or cannot end it", action = Text::quote(&action), resource, node, seconds),
-                    ),
-                    Some(limit) => {
-                        end_time = Some(after(limit - since_ms));
-                        let limit = limit.div_ceil(1000);
-                        (Severity::Notice, text!("{running}; it is ended after {limit} s", running, limit))
-                    }
-                    None => (Severity::Notice, running),
-                };
-                waiting_resources = waiting.iter().map(ToString::to_string).collect();
-                let message = with_waiting(message, &waiting_resources);
-                let subject = Subject::Resource(resource.to_string());
-                Problem::new(ProblemKind::SlowOperation, severity, subject, message)
+                end_time = limit_ms.and_then(|limit| limit.checked_sub(since_ms)).map(after);
+                waiting_resources = waiting;
+                slow_operation(&resource, &node, Text::quote(action), since_ms, limit_ms)
                     .with_time(before(since_ms))
             }
-            Waiting::Record { node } => notice(of_node(
-                ProblemKind::AwaitingNodeRecord,
-                &node,
-                text!("the log has not yet taken the record of {node}; nothing is started there \
-                     before that", node),
-            )),
-            Waiting::StillHere { node } => of_node(
-                ProblemKind::FencedNodeRunning,
-                &node,
-                text!("{node} was fenced, and its heartbeats still arrive: its fence device cuts off \
-                     storage or network, and not the power. Nothing is started there", node),
-            )
-            .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back"))),
-            Waiting::Quarantine { node, is_doubt } => {
-                let cause = match is_doubt {
-                    true => "may have been cut off from its storage, and counts as in standby",
-                    false => "was fenced and has returned without a reboot",
-                };
-                let message =
-                    text!("{node} {cause}. It is unfenced when all its resources have stopped", node, cause);
-                let remedy = match is_doubt {
-                    true => format!(
-                        "End maintenance mode and let the cluster manage all resources on {node}, or reboot it"
-                    ),
-                    false => format!("If one cannot be stopped, reboot {node}"),
-                };
-                of_node(ProblemKind::FencedNodeRunning, &node, message)
-                    .with_remedy(Remedy::manual(remedy))
-            }
-            Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
             Waiting::UnknownRemoteNode { node, waiting } => {
-                waiting_resources = waiting.iter().map(ToString::to_string).collect();
-                let message = text!("{node} may run resources and has no connection", node);
-                let message = with_waiting(message, &waiting_resources);
-                of_node(ProblemKind::NodeUnresponsive, &node, message).with_remedy(Remedy::manual(
-                    format!("Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"),
-                ))
+                waiting_resources = waiting;
+                unconnected(&node, None)
             }
             Waiting::RemoteNode { node, remaining_ms, waiting } => {
-                waiting_resources = waiting.iter().map(ToString::to_string).collect();
-                end_time = Some(after(remaining_ms));
-                let message = text!("{node} may run resources and has no connection; it is fenced in {seconds} s unless \
-                     a node connects to it", node, seconds = remaining_ms.div_ceil(1000));
-                let message = with_waiting(message, &waiting_resources);
-                of_node(ProblemKind::NodeUnresponsive, &node, message)
+                (end_time, waiting_resources) = (Some(after(remaining_ms)), waiting);
+                unconnected(&node, Some(remaining_ms))
             }
-            Waiting::Maintenance => of_cluster(
-                ProblemKind::MaintenanceMode,
-                Severity::Notice,
-                "maintenance-mode is true: resources are neither started, stopped nor monitored",
-            )
-            .with_remedy(Remedy::run(
-                "To end it",
-                ["pcs", "property", "set", "maintenance-mode=false"]
-                    .into_iter()
-                    .chain(self.way_back().map(|_| "--force")),
-            )),
+            Waiting::Silent { node } => silent(&node),
+            Waiting::Unresponsive { node, fault } => unresponsive(&node, fault),
+            Waiting::NotJoined { node } => not_joined(&node),
+            Waiting::NoQuorum { policy } => no_quorum(&policy),
+            Waiting::NoFenceDevice => no_fence_device(),
+            Waiting::PlanFailed { reason } => plan_failed(Text::quote(reason)),
+            Waiting::Circle { actions } => order_cycle(Text::quote(actions.join(", "))),
+            Waiting::Record { node } => awaited_record(&node),
+            Waiting::StillHere { node } => fenced_but_running(&node),
+            Waiting::Quarantine { node, is_doubt } => quarantine(&node, is_doubt),
+            Waiting::Leaving { node, stuck } => leaving(node.as_str(), &stuck),
+            Waiting::Maintenance => maintenance(self.way_back().is_some()),
         };
+        let waiting_resources: Vec<String> =
+            waiting_resources.iter().map(ToString::to_string).collect();
+        problem.message = with_waiting(problem.message, &waiting_resources);
         Wait { problem, end_time, waiting_resources }
+    }
+
+    fn first_plan_wait(&self, nodes: Text, remaining_ms: u64) -> Problem {
+        let seconds = remaining_ms.div_ceil(1000);
+        let mut message = text!(
+            "waiting for {nodes} to join, at most {seconds} s, before anything is started",
+            nodes,
+            seconds
+        );
+        let doubted = Text::nodes(self.doubted_nodes().into_iter().map(|node| self.name_of(node)));
+        if !doubted.is_empty() {
+            message = text!(
+                "{message}; {doubted} may have continued alone, and will then be fenced",
+                message,
+                doubted
+            );
+        }
+        of_cluster(ProblemKind::AwaitingNodes, Severity::Notice, message)
     }
 
     fn fencing_wait(&self, node: &str, progress: FencingProgress) -> Problem {
@@ -242,8 +150,8 @@ let message = match Text::nodes(doubted) {
                     text!("{node} is being unfenced ({seconds} s so far)", node = name, seconds)
                 }
                 false => text!(
-                    "{node} is being fenced ({seconds} s so far), and its resources start elsewhere \
-                     after that. You need not confirm anything{others}",
+                    "{node} is being fenced ({seconds} s so far), and its resources start \
+                     elsewhere after that. You need not confirm anything{others}",
                     node = name,
                     seconds,
                     others
@@ -303,13 +211,168 @@ fn notice(problem: Problem) -> Problem {
     Problem { severity: Severity::Notice, ..problem }
 }
 
+fn transition_delay(remaining_ms: u64) -> Problem {
+    let seconds = remaining_ms.div_ceil(1000);
+    let message =
+        text!("transition-delay postpones all new actions for another {seconds} s", seconds);
+    let command = ["pcs", "property", "set", "transition-delay=0s"];
+    of_cluster(ProblemKind::TransitionDelay, Severity::Notice, message)
+        .with_remedy(Remedy::run("To react without a delay", command))
+}
+
+fn slow_operation(
+    id: &ResourceId,
+    node: &NodeName,
+    action: Text,
+    since_ms: u64,
+    limit_ms: Option<u64>,
+) -> Problem {
+    let (operation, seconds) = (text!("{action} of {id}", action, id), since_ms / 1000);
+    let running =
+        text!("{operation} on {node} has been running for {seconds} s", operation, node, seconds);
+    let (severity, message) = match limit_ms {
+        // The operation has waited longer than its timeout. That can happen while it is queued,
+        // because the timeout only begins when the agent starts.
+        Some(limit) if since_ms > limit => (
+            Severity::Warning,
+            text!(
+                "{operation} was requested on {node} {seconds} s ago, and has not started or \
+                 cannot be terminated",
+                operation,
+                node,
+                seconds
+            ),
+        ),
+        Some(limit) => {
+            let limit = limit.div_ceil(1000);
+            (Severity::Notice, text!("{running}; it times out after {limit} s", running, limit))
+        }
+        None => (Severity::Notice, running),
+    };
+    Problem::new(ProblemKind::SlowOperation, severity, Subject::Resource(id.to_string()), message)
+}
+
+/// Describes a remote node without a connection. `remaining_ms` is the time until its fencing.
+fn unconnected(node: &NodeName, remaining_ms: Option<u64>) -> Problem {
+    let problem = |message| node_warning(ProblemKind::NodeUnresponsive, node.as_str(), message);
+    let state = text!("{node} may run resources and has no connection", node);
+    match remaining_ms.map(|ms| ms.div_ceil(1000)) {
+        Some(seconds) => problem(text!(
+            "{state}; it is fenced in {seconds} s unless a node connects to it",
+            state,
+            seconds
+        )),
+        None => problem(state).with_remedy(Remedy::manual(format!(
+            "Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"
+        ))),
+    }
+}
+
+fn silent(node: &NodeName) -> Problem {
+    let message = text!(
+        "{node} has not yet reported its resources; the cluster assumes that they still run",
+        node
+    );
+    node_warning(ProblemKind::NodeUnresponsive, node.as_str(), message)
+}
+
+fn unresponsive(node: &NodeName, fault: Fault) -> Problem {
+    let cause = match fault {
+        Fault::Executor => "its executor (lrmd) does not respond",
+        Fault::Connection => "its heartbeats arrive, but its messages do not",
+    };
+    let message = text!(
+        "the state of the resources on {node} is unknown: {cause}; they start elsewhere when \
+         {node} is fenced, or switched off",
+        node,
+        cause
+    );
+    critical(node_warning(ProblemKind::NodeUnresponsive, node.as_str(), message))
+}
+
+fn not_joined(node: &NodeName) -> Problem {
+    let message = text!("{node} sends heartbeats but has not joined, and gets no resources", node);
+    node_warning(ProblemKind::NodeUnresponsive, node.as_str(), message)
+        .with_remedy(Remedy::manual("Check its executor (lrmd), its firewall and its MTU"))
+}
+
+fn no_fence_device() -> Problem {
+    let message = "no resource is started: stonith-enabled is true and there is no fence device";
+    let advice = "Create one with `pcs stonith create`, or, if you accept the risk of data loss, \
+                  run `pcs property set stonith-enabled=false`";
+    of_cluster(ProblemKind::NoFenceDevice, Severity::Critical, message)
+        .with_remedy(Remedy::manual(advice))
+}
+
+fn plan_failed(reason: Text) -> Problem {
+    let message =
+        text!("the scheduler could not make a plan, so nothing is changed: {reason}", reason);
+    of_cluster(ProblemKind::SchedulerFailed, Severity::Critical, message)
+}
+
+fn order_cycle(actions: Text) -> Problem {
+    let message = text!(
+        "order constraints make these actions wait for each other, so none of them runs: {actions}",
+        actions
+    );
+    let command = ["pcs", "constraint", "order", "config", "--full"];
+    of_cluster(ProblemKind::OrderCycle, Severity::Critical, message)
+        .with_remedy(Remedy::run("To see the constraints", command))
+}
+
+fn awaited_record(node: &NodeName) -> Problem {
+    let message = text!(
+        "the replicated log has not yet stored the record of {node}; nothing is started there \
+         until then",
+        node
+    );
+    notice(node_warning(ProblemKind::AwaitingNodeRecord, node.as_str(), message))
+}
+
+fn fenced_but_running(node: &NodeName) -> Problem {
+    let message = text!(
+        "{node} was fenced, and its heartbeats still arrive: its fence device cuts off storage or \
+         network, and not the power. Nothing is started there",
+        node
+    );
+    node_warning(ProblemKind::FencedNodeRunning, node.as_str(), message)
+        .with_remedy(Remedy::manual(format!("Reboot {node} to bring it back")))
+}
+
+fn quarantine(node: &NodeName, is_doubt: bool) -> Problem {
+    let (cause, advice) = match is_doubt {
+        true => (
+            "may have been cut off from its storage, and counts as in standby",
+            format!(
+                "End maintenance mode and let the cluster manage all resources on {node}, or \
+                 reboot it"
+            ),
+        ),
+        false => (
+            "was fenced and has returned without a reboot",
+            format!("If one cannot be stopped, reboot {node}"),
+        ),
+    };
+    let message =
+        text!("{node} {cause}. It is unfenced when all its resources have stopped", node, cause);
+    node_warning(ProblemKind::FencedNodeRunning, node.as_str(), message)
+        .with_remedy(Remedy::manual(advice))
+}
+
+fn maintenance(needs_force: bool) -> Problem {
+    let message = "maintenance-mode is true: resources are neither started, stopped nor monitored";
+    let command = ["pcs", "property", "set", "maintenance-mode=false"].into_iter();
+    let remedy = Remedy::run("To end it", command.chain(needs_force.then_some("--force")));
+    of_cluster(ProblemKind::MaintenanceMode, Severity::Notice, message).with_remedy(remedy)
+}
+
 fn no_quorum(policy: &str) -> Problem {
     let effect = match policy {
         "ignore" => {
             let message = "no quorum, which no-quorum-policy=ignore overrides: UNSAFE";
             return of_cluster(ProblemKind::QuorumIgnored, Severity::Critical, message);
         }
-        "freeze" => "what runs goes on, nothing is started",
+        "freeze" => "running resources continue, and nothing is started",
         "demote" => "promoted resources are demoted, others stopped",
         "fence" | "suicide" => "this partition is to be fenced",
         _ => "resources are stopped",

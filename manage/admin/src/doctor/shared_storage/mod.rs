@@ -76,8 +76,8 @@ fn cloned_local(facts: &Facts, primitive: &Element) -> Option<Problem> {
         || parameter("force_clones").is_some_and(|value| model::is_true(&value));
     (is_cloned(cib, id) && !is_harmless).then(|| {
         let message = text!(
-            "{id} is cloned, but {kind} is no cluster file system: mounting one device on several \
-             nodes destroys it",
+            "{id} is cloned, but {kind} is not a cluster file system, and mounting one device on \
+             several nodes destroys it",
             id = Text::resource(id),
             kind = Text::quote(kind)
         );
@@ -112,7 +112,7 @@ fn properties(facts: &Facts) -> Vec<Problem> {
              without quorum: the attempt times out, and the node is fenced",
             policy = Text::quote(policy)
         );
-        let remedy = set("Let such nodes wait", "no-quorum-policy=freeze");
+        let remedy = set("Let nodes without quorum wait", "no-quorum-policy=freeze");
         problems.push(setting(Severity::Warning, message, remedy));
     }
     problems
