@@ -140,7 +140,7 @@ fn deleted_files(world: &mut World) -> TestResult {
     world.until_output(
         0,
         "pcs status",
-        &["/etc/corosync/corosync.conf", "the log of the configuration was deleted"],
+        &["/etc/corosync/corosync.conf", "the replicated log was deleted"],
     )?;
     world.run_ok(0, "pcs resource create after ocf:test:journal --wait")?;
     world.run_ok(0, "pcs cluster stop --all")?;

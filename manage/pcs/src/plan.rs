@@ -82,9 +82,20 @@ pub struct Stage {
     /// The transition graph after the change.
     #[serde(skip)]
     pub graph: Element,
+    /// The scheduler's messages for the changed CIB.
+    #[serde(skip)]
+    messages: Vec<pengine::Message>,
 }
 
 impl Stage {
+    /// Removes the warnings about failed operations of the resource `id`.
+    pub fn omit_failures_of(&mut self, id: &str) {
+        for message in self.messages.iter().filter(|one| one.failed_resource.as_deref() == Some(id))
+        {
+            self.warnings.retain(|warning| *warning != message.text);
+        }
+    }
+
     /// Returns `true` if the change neither causes nor cancels any action.
     pub fn is_quiet(&self) -> bool {
         self.actions.is_empty() && self.prevented.is_empty()
@@ -160,6 +171,7 @@ pub fn stage_after(
         time: schedule.timing(),
         any_node_online: new.any_node_online,
         graph: new.plan.graph,
+        messages: new.plan.report.messages,
     }
 }
 

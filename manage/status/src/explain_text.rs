@@ -325,8 +325,8 @@ pub fn inaction_reason(why: &InactionReason, explanation: &Explanation) -> Strin
         InactionReason::Disabled => "it is disabled (target-role=Stopped)".to_owned(),
         InactionReason::StopAll => "the property stop-all-resources is true".to_owned(),
         InactionReason::NoFenceDevice => {
-let text = "the property stonith-enabled is true and there is no fence device; create \
-                        one with 'pcs stonith create'";
+let text = "the property stonith-enabled is true and there is no fence device; create one with \
+            'pcs stonith create'";
 text.to_owned() }
         InactionReason::Maintenance => "it is in maintenance mode".to_owned(),
         InactionReason::LeftRunning { node } => format!(

@@ -26,6 +26,9 @@ pub struct Message {
     pub level: Level,
     /// The message, as a single sentence.
     pub text: String,
+    /// The resource whose failed operation the message reports, if it reports one.
+    #[serde(skip)]
+    pub failed_resource: Option<String>,
 }
 
 /// One line of the transition summary.

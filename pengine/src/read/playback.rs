@@ -377,7 +377,12 @@ impl Playback {
                 unpacked.cluster[rsc].id,
                 unpacked.cluster[node].name,
             );
-            unpacked.cluster.add_message(Level::Warning, text);
+            let failed_resource = Some(unpacked.cluster[rsc].id.to_string());
+            unpacked.cluster.messages.push(crate::Message {
+                level: Level::Warning,
+                text,
+                failed_resource,
+            });
             self.record(unpacked, entry);
         }
         if self.on_fail.compare(on_fail).is_lt() {

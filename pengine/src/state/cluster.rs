@@ -745,6 +745,6 @@ impl Cluster {
 
     /// Adds a message for the user to the scheduler's report.
     pub(crate) fn add_message(&mut self, level: crate::basics::plan::Level, text: String) {
-        self.messages.push(crate::basics::plan::Message { level, text });
+        self.messages.push(crate::basics::plan::Message { level, text, failed_resource: None });
     }
 }

@@ -299,8 +299,7 @@ impl Controller {
             list.push(Waiting::PlanFailed { reason: reason.to_owned() });
         }
         if !self.planning.cycle().is_empty() {
-            let actions = self.planning.cycle().iter().map(ToString::to_string).collect();
-            list.push(Waiting::Circle { actions });
+            list.push(Waiting::Circle { actions: self.planning.cycle().to_vec() });
         }
         if let Some(until) = self.first_plan_at()
             && until > now.monotonic

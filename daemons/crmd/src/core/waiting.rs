@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use model::journal::PlannedAction;
 use model::{NodeName, ResourceId, WallTime};
 
 use super::interface::{Fault, FencingProgress};
@@ -50,7 +51,7 @@ pub enum Waiting {
     /// Order constraints form a dependency cycle.
     Circle {
         /// The actions in the cycle, such as `start web on ser2`.
-        actions: Vec<String>,
+        actions: Vec<PlannedAction>,
     },
     /// An operation has been pending for longer than usual, or a new plan waits for it.
     Operation {

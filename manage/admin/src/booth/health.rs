@@ -9,7 +9,8 @@ use std::time::Duration;
 use pcs::booth::Config;
 use schemars::JsonSchema;
 use serde::Serialize;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 use tokio::task::JoinSet;
 
 use super::members::{Member, members};
@@ -148,11 +149,14 @@ impl MemberStatus {
         })?;
         let (running, written) =
             if is_manual { ("manual", "automatic") } else { ("automatic", "manual") };
-        let message = format!(
-            "booth's {} {} runs ticket {ticket} in {running} mode, but this host's file has it in \
-             {written} mode",
-            self.role.name(),
-            self.address
+        let message = text!(
+            "booth's {role} {address} runs ticket {ticket} in {running} mode, but this host's file \
+             has it in {written} mode",
+            role = self.role.name(),
+            address = Text::quote(&self.address),
+            ticket = Text::ticket(ticket),
+            running,
+            written
         );
         let remedy = settings::edit_advice(name, "Revoke the ticket, check its mode");
         let kind = ProblemKind::BoothSetting;
@@ -238,7 +242,7 @@ impl MemberStatus {
                 }
             }
         };
-        let message = format!("{who} {cause}");
+        let message = Text::quote(format!("{who} {cause}"));
         let problem = Problem::new(kind, Severity::Warning, Subject::Cluster, message);
         Some(problem.with_remedy(Remedy::manual(advice)))
     }

@@ -12,7 +12,8 @@ use model::Paths;
 use nix::unistd::{Group, User};
 use pcs::booth::Config;
 use pcs::cluster::protocol::{SUPERUSER, USERS_GROUP};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::BoothError;
 use super::files::{parse, read_text};
@@ -45,7 +46,11 @@ pub(super) enum Doubt<'a> {
 impl Doubt<'_> {
     /// Returns the warning for a ticket that is manual, or may be.
     pub(super) fn problem(&self, ticket: &str) -> Problem {
-        let message = format!("ticket {ticket} expires here even in manual mode: {self}");
+        let message = text!(
+            "ticket {ticket} expires here even in manual mode: {doubt}",
+            ticket = Text::ticket(ticket),
+            doubt = Text::quote(self)
+        );
         let remedy = if matches!(self, Self::GrantedAsAutomatic) {
             "Revoke the ticket, restart booth on all sites and arbitrators, and grant it again"
         } else {

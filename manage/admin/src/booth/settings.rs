@@ -1,7 +1,8 @@
 //! Finds the settings with which booth does not start, or does not protect a ticket.
 
 use pcs::booth::Config;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 use super::DEFAULT_NAME;
 
@@ -21,7 +22,7 @@ pub(crate) fn edit_advice(name: &str, change: &str) -> Remedy {
 
 /// Returns the problems of the configuration of the instance `name`.
 pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
-    let warning = |message: String, change: &str| {
+    let warning = |message: Text, change: &str| {
         Problem::new(ProblemKind::BoothSetting, Severity::Warning, Subject::Cluster, message)
             .with_remedy(edit_advice(name, change))
     };
@@ -30,13 +31,13 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
     if sites + arbitrators < 3 && config.ticket_names().any(|ticket| !config.is_manual(ticket)) {
         problems.push(warning(
             "booth has no arbitrator, so the loss of either site ends its tickets on both sites"
-                .to_owned(),
+                .into(),
             "Add 'arbitrator = ADDRESS' for a host in a third place",
         ));
     }
     if config.authfile().is_none() {
         problems.push(warning(
-            "booth uses no key, so every host that reaches its port can move tickets".to_owned(),
+            "booth uses no key, so every host that reaches its port can move tickets".into(),
             "Create a key of 8 to 64 bytes with mode 0600, and name it as 'authfile'",
         ));
     }
@@ -44,18 +45,28 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
         config.ticket_names().filter_map(|ticket| config.timing(ticket).err()).collect();
     let other = config.validate().err().filter(|error| !invalid.contains(error));
     problems.extend(other.map(|error| {
-        warning(format!("booth does not start with its configuration: {error}"), "Correct that")
+        warning(
+            text!(
+                "booth does not start with its configuration: {error}",
+                error = Text::quote(error)
+            ),
+            "Correct that",
+        )
     }));
     for ticket in config.ticket_names().filter(|ticket| !config.is_manual(ticket)) {
         let mode = config.ticket_option(ticket, "mode");
         if let Some(mode) = mode.filter(|mode| !mode.eq_ignore_ascii_case("automatic")) {
             problems.push(warning(
-                format!("booth takes mode '{mode}' for 'automatic', so ticket {ticket} expires"),
+                text!(
+                    "booth takes mode '{mode}' for 'automatic', so ticket {ticket} expires",
+                    mode = Text::quote(mode),
+                    ticket = Text::ticket(ticket)
+                ),
                 "Write only 'manual' or 'automatic' after 'mode ='",
             ));
         }
     }
-    problems.extend(invalid.iter().map(|error| warning(error.to_string(), "Correct the ticket")));
+    problems.extend(invalid.iter().map(|error| warning(Text::quote(error), "Correct the ticket")));
     problems
 }
 

@@ -229,8 +229,8 @@ fn a_longer_timeout_keeps_the_other_settings_of_the_operation() {
         texts(&with_host(|host| host.facts.slow_operations = vec![monitor]))
     };
     assert_eq!(with(3_000), [""; 0]);
-    let expected = "a monitor of web took 4000 ms, and its timeout is 5000 ms. Raise the timeout: pcs \
-                    resource update web op monitor interval=10s on-fail=stop timeout=13s";
+    let expected = "a monitor of web took 4000 ms, and its timeout is 5000 ms. Raise the timeout: \
+                    pcs resource update web op monitor interval=10s on-fail=stop timeout=13s";
     assert_eq!(with(4_000), [expected]);
 }
 

@@ -12,7 +12,7 @@ use status::clock;
 use status::problem::{Problem, ProblemKind, Subject};
 
 use super::fencing::{self, DeviceAccess};
-use super::remote_nodes::{BAN_PREFIX, is_simulated_failure};
+use super::remote_nodes::BAN_PREFIX;
 use super::requested_fencing::RequestedFencing;
 use super::{HostStep, agents, leaving, simulate_lost};
 use crate::{ConfigVersion, Error, Result};
@@ -160,7 +160,13 @@ impl DryRun {
         let request = self.fencing.take();
         let name = request.as_ref().map(|request| request.node.clone());
         let target = name.as_deref();
-        let mut step = compare(&before, &after, teardown);
+        let step_to = |after: &Element| {
+            let mut step = compare(&before, after, teardown);
+            // The loss of a remote node is simulated by a failure of its connection.
+            target.into_iter().for_each(|node| step.omit_failures_of(node));
+            step
+        };
+        let mut step = step_to(&after);
         let scheduled = target.and_then(|node| fencing::scheduled_action(&step.graph, node));
         let mut problems = fencing::review(&mut step, (&before, &after), &self.devices, target)?;
         let request = request.filter(|request| {
@@ -173,16 +179,13 @@ impl DryRun {
             // Run the scheduler again with the node marked as fenced, because warnings about an
             // unclean node do not apply once it is fenced.
             simulate_lost(&mut after, std::slice::from_ref(&request.node), |_| true)?;
-            let fenced = compare(&before, &after, teardown);
+            let fenced = step_to(&after);
             if scheduled.is_some() {
                 step.warnings = fenced.warnings;
             } else {
                 step = fenced;
                 step.warnings.extend(request.abandoned(&step, &before));
             }
-        }
-        if let Some(node) = target {
-            step.warnings.retain(|warning| !is_simulated_failure(warning, node));
         }
         if std::mem::take(&mut self.was_stalled) {
             step.actions.append(&mut step.anyway);

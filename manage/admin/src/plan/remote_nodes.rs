@@ -60,11 +60,6 @@ pub(super) fn end_guests_of(cib: &mut Element, host: &str) {
     }
 }
 
-/// Returns `true` for the scheduler's warning about the failure that [`simulate_lost`] has made up.
-pub(super) fn is_simulated_failure(warning: &str, name: &str) -> bool {
-    warning.starts_with("Unexpected result") && warning.contains(&format!(" of {name} on "))
-}
-
 /// Lets the connection to a node start again, unless it runs.
 pub(super) fn simulate_online(cib: &mut Element, name: &str) {
     if !seen(cib).node(name).is_some_and(|node| node.online) {
@@ -194,9 +189,12 @@ mod tests {
     fn the_failure_that_simulates_a_loss_is_recognized_among_the_warnings() {
         let (before, mut after) = (with_guest(), with_guest());
         simulate_lost(&mut after, "inner", false).unwrap();
-        let all = crate::plan::compare(&before, &after, crate::plan::Teardown::Free).warnings;
-        let count = |name| all.iter().filter(|one| is_simulated_failure(one, name)).count();
-        assert!(count("inner") > 0 && count("in") == 0, "{all:#?}");
+        let mut step = crate::plan::compare(&before, &after, crate::plan::Teardown::Free);
+        let count = step.warnings.len();
+        step.omit_failures_of("in");
+        assert_eq!(step.warnings.len(), count);
+        step.omit_failures_of("inner");
+        assert!(step.warnings.len() < count, "{:#?}", step.warnings);
     }
 
     #[test]

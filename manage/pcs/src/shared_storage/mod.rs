@@ -4,7 +4,8 @@ mod superblock;
 
 use cib::Element;
 use status::effective;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
+use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::text;
 
 pub use superblock::{FileSystemType, HEAD_BYTES, Locking, Mismatch, Superblock};
 
@@ -85,7 +86,12 @@ impl Mismatch {
             Self::OtherCluster { .. } | Self::Local { .. } => Severity::Critical,
             Self::OtherStack { .. } => Severity::Warning,
         };
-        let message = format!("the file system of {id} on {path} {self}");
+        let message = text!(
+            "the file system of {id} on {path} {fault}",
+            id = Text::resource(id),
+            path = Text::quote(path),
+            fault = Text::quote(self)
+        );
         let subject = Subject::Resource(id.to_owned());
         Problem::new(ProblemKind::FileSystemMismatch, severity, subject, message)
             .with_remedy(self.remedy(path))

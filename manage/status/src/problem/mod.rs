@@ -118,6 +118,12 @@ impl Problem {
         Self { remedy: Some(remedy), ..self }
     }
 
+    /// Adds a remedy without a command, whose advice may name further objects.
+    pub fn with_advice(mut self, advice: Text) -> Self {
+        advice.record(&mut self.message);
+        self.with_remedy(Remedy::manual(advice))
+    }
+
     /// Returns `true` if both are reports of the same problem, at any time and from any node.
     pub fn is_same(&self, other: &Self) -> bool {
         self.kind == other.kind && self.message == other.message

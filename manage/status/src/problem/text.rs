@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 use std::ops::Deref;
 
+use model::journal::{Mention, PlannedAction};
 use model::{Interval, NodeName, ResourceId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -108,6 +109,18 @@ impl Part for NodeName {
 impl Part for ResourceId {
     fn record(&self, text: &mut Text) {
         Text::resource(self).record(text);
+    }
+}
+
+impl Part for PlannedAction {
+    fn record(&self, text: &mut Text) {
+        for mention in self.mentions() {
+            match mention {
+                Mention::Resource(id) => id.record(text),
+                Mention::Node(name) => name.record(text),
+                Mention::Name(other) | Mention::Unknown(other) => Text::quote(other).record(text),
+            }
+        }
     }
 }
 
@@ -243,12 +256,6 @@ impl Default for Text {
 impl From<&'static str> for Text {
     fn from(wording: &'static str) -> Self {
         Self::from_parts(wording.to_owned(), &[])
-    }
-}
-
-impl From<String> for Text {
-    fn from(text: String) -> Self {
-        Self::quote(text)
     }
 }
 

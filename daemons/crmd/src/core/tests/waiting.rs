@@ -2,7 +2,8 @@
 
 #![allow(clippy::wildcard_enum_match_arm, reason = "a story looks for the few effects it is about")]
 
-use model::{BootId, ExecStatus, ExecutorCommand, NodeId, OpRecord};
+use model::journal::PlannedAction;
+use model::{AgentAction, BootId, ExecStatus, ExecutorCommand, NodeId, OpRecord};
 
 use crate::core::attributes::Changed;
 use crate::core::interface::Event;
@@ -204,9 +205,9 @@ fn a_dependency_cycle_is_reported_and_does_not_block_other_actions() {
     begin(&mut world, &[circle(1, "start", 2), circle(2, "promote", 1), rest]);
     let rest = world.one();
     world.ends(&rest, 0);
-    let named = Waiting::Circle {
-        actions: vec!["start web on ser2".to_owned(), "promote web on ser2".to_owned()],
-    };
+    let run = |action| PlannedAction::Run(action, "web".into(), "ser2".into());
+    let named =
+        Waiting::Circle { actions: vec![run(AgentAction::Start), run(AgentAction::Promote)] };
     assert!(world.controller.waiting(world.clock()).contains(&named));
     begin(&mut world, &[]);
     assert!(!world.controller.waiting(world.clock()).contains(&named), "it is over");

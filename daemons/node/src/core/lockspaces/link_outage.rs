@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crmd::core::Now;
 use model::lockspace::Table;
 use model::{Monotonic, NodeId};
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
 use status::text;
 
 use super::has_lockspace;
@@ -237,7 +237,7 @@ impl LinkOutage {
         let advice = self.outlook.advice(roster);
         let problem =
             Problem::new(ProblemKind::LockspaceStalled, Severity::Critical, subject, message);
-        let problem = problem.with_remedy(Remedy::manual(advice));
+        let problem = problem.with_advice(advice);
         Some(Condition { problem, delay_ms: PROBLEM_DELAY_MS })
     }
 

@@ -9,7 +9,6 @@ use status::text;
 
 use super::Lockspaces;
 use super::interface::{Effect, Facts};
-use crate::core::problems::wording::list;
 
 impl Lockspaces {
     /// Returns a problem for each file system that has withdrawn and is still mounted. `me` is
@@ -57,7 +56,7 @@ impl Lockspaces {
         let message = format!(
             "this node has not left lockspace {name} in order, and is fenced: the kernel or Systole \
              of {} is too old to replay its journal otherwise",
-            list(members.iter().map(|node| facts.name_of(*node)))
+            Text::list(members.iter().map(|node| Text::node(facts.name_of(*node))))
         );
         out.push(Effect::RequestFencing { warning: message });
     }

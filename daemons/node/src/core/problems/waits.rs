@@ -5,6 +5,7 @@ use crmd::core::interface::{Fault, FencingProgress, UnknownContents};
 use crmd::core::options::Options;
 use crmd::core::waiting::Waiting;
 use membership::raft::CommitBlocker;
+use model::journal::PlannedAction;
 use model::{NodeName, ResourceId};
 use status::live::Wait;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
@@ -92,7 +93,7 @@ impl NodeCore {
             Waiting::NoQuorum { policy } => no_quorum(&policy),
             Waiting::NoFenceDevice => no_fence_device(),
             Waiting::PlanFailed { reason } => plan_failed(Text::quote(reason)),
-            Waiting::Circle { actions } => order_cycle(Text::quote(actions.join(", "))),
+            Waiting::Circle { actions } => order_cycle(&actions),
             Waiting::Record { node } => awaited_record(&node),
             Waiting::StillHere { node } => fenced_but_running(&node),
             Waiting::Quarantine { node, is_doubt } => quarantine(&node, is_doubt),
@@ -310,7 +311,8 @@ fn plan_failed(reason: Text) -> Problem {
     of_cluster(ProblemKind::SchedulerFailed, Severity::Critical, message)
 }
 
-fn order_cycle(actions: Text) -> Problem {
+fn order_cycle(actions: &[PlannedAction]) -> Problem {
+    let actions = Text::join(actions.iter().map(|action| text!("{action}", action)), ", ");
     let message = text!(
         "order constraints make these actions wait for each other, so none of them runs: {actions}",
         actions

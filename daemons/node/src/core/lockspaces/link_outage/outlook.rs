@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 
 use crmd::core::TERMINATE;
 use model::{Monotonic, NodeId, WallTime};
+use status::problem::Text;
+use status::text;
 use status::tickets::dependents::DependencyGraph;
 
 use super::Observations;
@@ -29,19 +31,27 @@ pub(super) enum Obstacle {
 }
 
 impl Obstacle {
-    fn describe(self, roster: &Roster<'_>) -> String {
+    fn describe(self, roster: &Roster<'_>) -> Text {
         match self {
             Self::SeveralNodes => {
-                "one fencing would not be enough, as after the failure of a switch".to_owned()
+                "one fencing would not be enough, as after the failure of a switch".into()
             }
             Self::NoReport(node) => {
-                format!("{} is lost or runs an earlier version", roster.name_of(node))
+                text!(
+                    "{node} is lost or runs an earlier version",
+                    node = Text::node(roster.name_of(node))
+                )
             }
-            Self::NoFencing => "fencing is disabled or has no device".to_owned(),
-            Self::Quorum => "the other nodes might be left without quorum".to_owned(),
-            Self::Maintenance(node) => format!("{} is in maintenance", roster.name_of(node)),
+            Self::NoFencing => "fencing is disabled or has no device".into(),
+            Self::Quorum => "the other nodes might be left without quorum".into(),
+            Self::Maintenance(node) => {
+                text!("{node} is in maintenance", node = Text::node(roster.name_of(node)))
+            }
             Self::OtherFencing(node) => {
-                format!("the fencing of {} must end first", roster.name_of(node))
+                text!(
+                    "the fencing of {node} must end first",
+                    node = Text::node(roster.name_of(node))
+                )
             }
         }
     }
@@ -88,24 +98,24 @@ impl Outlook {
     }
 
     /// Returns the remedy for `pcs status`.
-    pub(super) fn advice(self, roster: &Roster<'_>) -> String {
+    pub(super) fn advice(self, roster: &Roster<'_>) -> Text {
         match self {
-            Self::Countdown { node, .. } => format!(
-                "Repair that link, or let its heartbeats pass the firewall. Otherwise {} is fenced \
-                 after {} s, and the other nodes continue",
-                roster.name_of(node),
-                FENCING_DELAY_MS / 1_000
+            Self::Countdown { node, .. } => text!(
+                "Repair that link, or let its heartbeats pass the firewall. Otherwise {node} is fenced \
+                 after {seconds} s, and the other nodes continue",
+                node = Text::node(roster.name_of(node)),
+                seconds = FENCING_DELAY_MS / 1_000
             ),
-            Self::Requested(node) => format!(
-                "{} is being fenced. If that takes long, see 'pcs stonith history'. Repair that \
+            Self::Requested(node) => text!(
+                "{node} is being fenced. If that takes long, see 'pcs stonith history'. Repair that \
                  link before the node mounts again",
-                roster.name_of(node)
+                node = Text::node(roster.name_of(node))
             ),
-            Self::Blocked(obstacle) => format!(
-                "Repair that link. No node is fenced automatically, because {}. To continue \
+            Self::Blocked(obstacle) => text!(
+                "Repair that link. No node is fenced automatically, because {obstacle}. To continue \
                  without the link, run 'pcs stonith fence NODE' until the remaining members reach \
                  each other, and let each node rejoin the cluster before you fence the next",
-                obstacle.describe(roster)
+                obstacle = obstacle.describe(roster)
             ),
         }
     }
