@@ -1,7 +1,6 @@
-//! The `pcs acl` commands.
+//! `pcs acl config`.
 
-use pcs::acl::{self, AclView, Permission, SubjectKind};
-use pcs::property;
+use pcs::acl::{self, AclView};
 
 use crate::context::{Cli, Context, Failure};
 use crate::json;
@@ -22,12 +21,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
                 .deprecated("'pcs acl show' is now 'pcs acl config'; the old spelling still works");
             config(context, rest)
         }
-        "enable" => switch(context, rest, true),
-        "disable" => switch(context, rest, false),
-        "role" => role(context, rest),
-        "user" | "target" => holder(context, rest, SubjectKind::User),
-        "group" => holder(context, rest, SubjectKind::Group),
-        "permission" => permission(context, rest),
+        "role" => Err(usage("role")),
+        "user" | "target" => Err(usage("user")),
+        "group" => Err(usage("group")),
+        "permission" => Err(usage("permission")),
         _ => Err(usage("")),
     }
 }
@@ -99,157 +96,4 @@ fn commands(view: &AclView) -> Vec<String> {
             },
         )
         .collect()
-}
-
-fn switch(context: &mut Context, words: &[String], on: bool) -> Cli {
-    context.supports(&["-f"])?;
-    if !words.is_empty() {
-        return Err(usage(if on { "enable" } else { "disable" }));
-    }
-    let value = if on { "true" } else { "false" };
-    let pairs = vec![("enable-acl".to_owned(), value.to_owned())];
-    context.change(|env| property::set(env, &pairs, false, property::Sbd::Off))
-}
-
-fn permissions(words: &[String], command: &'static str) -> Cli<Vec<Permission>> {
-    if !words.len().is_multiple_of(3) {
-        return Err(usage(command));
-    }
-    Ok(words
-        .chunks_exact(3)
-        .map(|part| Permission {
-            kind: part[0].to_lowercase(),
-            scope: part[1].to_lowercase(),
-            target: part[2].clone(),
-        })
-        .collect())
-}
-
-fn role(context: &mut Context, words: &[String]) -> Cli {
-    let Some((command, rest)) = words.split_first() else { return Err(usage("role")) };
-    match command.as_str() {
-        "create" => {
-            context.supports(&["-f"])?;
-            let [id, rest @ ..] = rest else { return Err(usage("role create")) };
-            let (description, rest) = match rest.split_first() {
-                Some((first, more)) if first.starts_with("description=") => {
-                    (first.split_once('=').map(|(_, text)| text), more)
-                }
-                _ => (None, rest),
-            };
-            if description == Some("") {
-                return Err(usage("role create"));
-            }
-            let permissions = permissions(rest, "role create")?;
-            context.change(|env| acl::create_role(env, id, description, &permissions))
-        }
-        "delete" | "remove" => {
-            context.supports(&["-f", "--autodelete"])?;
-            let [id] = rest else {
-                return Err(usage(if command == "delete" { "role delete" } else { "role remove" }));
-            };
-            let with_holders = autodelete(context);
-            context.change(|env| acl::delete_role(env, id, with_holders))
-        }
-        "assign" => {
-            context.supports(&["-f"])?;
-            let (id, who, holder) = assignment(context, rest, "to", "role assign")?;
-            context.change(|env| acl::assign(env, &id, &who, holder))
-        }
-        "unassign" => {
-            context.supports(&["-f", "--autodelete"])?;
-            let (id, who, holder) = assignment(context, rest, "from", "role unassign")?;
-            let with_holders = autodelete(context);
-            context.change(|env| acl::unassign(env, &id, &who, holder, with_holders))
-        }
-        _ => Err(usage("role")),
-    }
-}
-
-fn autodelete(context: &mut Context) -> bool {
-    let on = context.has("--autodelete");
-    if on {
-        context.deprecated(
-            "Flag '--autodelete' is deprecated and might be removed in a future release.",
-        );
-    }
-    on
-}
-
-/// Parses `ROLE [to|from] [user|group] NAME`.
-fn assignment(
-    context: &mut Context,
-    words: &[String],
-    particle: &str,
-    command: &'static str,
-) -> Cli<(String, String, SubjectKind)> {
-    let [role, rest @ ..] = words else { return Err(usage(command)) };
-    let rest = match rest.split_first() {
-        Some((word, more)) if word == particle && !more.is_empty() => more,
-        _ => rest,
-    };
-    match rest {
-        [kind, who] if kind == "user" => Ok((role.clone(), who.clone(), SubjectKind::User)),
-        [kind, who] if kind == "group" => Ok((role.clone(), who.clone(), SubjectKind::Group)),
-        [who] => {
-            context.deprecated("Assigning / unassigning a role to a user / group without specifying 'user' or 'group' keyword is deprecated and might be removed in a future release.");
-            Ok((role.clone(), who.clone(), SubjectKind::Either))
-        }
-        _ => Err(usage(command)),
-    }
-}
-
-fn holder(context: &mut Context, words: &[String], holder: SubjectKind) -> Cli {
-    let user = holder == SubjectKind::User;
-    let pick =
-        |of_user: &'static str, of_group: &'static str| if user { of_user } else { of_group };
-    let Some((command, rest)) = words.split_first() else {
-        return Err(usage(pick("user", "group")));
-    };
-    match command.as_str() {
-        "create" => {
-            context.supports(&["-f"])?;
-            let [who, roles @ ..] = rest else {
-                return Err(usage(pick("user create", "group create")));
-            };
-            context.change(|env| acl::create_holder(env, who, holder, roles))
-        }
-        "delete" | "remove" => {
-            context.supports(&["-f"])?;
-            let [who] = rest else {
-                let command = if command == "delete" {
-                    pick("user delete", "group delete")
-                } else {
-                    pick("user remove", "group remove")
-                };
-                return Err(usage(command));
-            };
-            context.change(|env| acl::delete_holder(env, who, holder))
-        }
-        _ => Err(usage(pick("user", "group"))),
-    }
-}
-
-fn permission(context: &mut Context, words: &[String]) -> Cli {
-    let Some((command, rest)) = words.split_first() else { return Err(usage("permission")) };
-    match command.as_str() {
-        "add" => {
-            context.supports(&["-f"])?;
-            let [role, rest @ ..] = rest else { return Err(usage("permission add")) };
-            if rest.is_empty() {
-                return Err(usage("permission add"));
-            }
-            let permissions = permissions(rest, "permission add")?;
-            context.change(|env| acl::add_permissions(env, role, &permissions))
-        }
-        "delete" | "remove" => {
-            context.supports(&["-f"])?;
-            let [id] = rest else {
-                let delete = command == "delete";
-                return Err(usage(if delete { "permission delete" } else { "permission remove" }));
-            };
-            context.change(|env| acl::delete_permission(env, id))
-        }
-        _ => Err(usage("permission")),
-    }
 }

@@ -1,12 +1,11 @@
-//! The `pcs alert` commands.
+//! `pcs alert config`.
 
-use pcs::alert::{self, Alert, AlertSettings, Select};
+use pcs::alert::{self, Alert, Select};
 use pcs::nvset::SetView;
 
 use crate::context::{Cli, Context, Failure};
 use crate::json;
 use crate::text::{indent, quote, shown, word};
-use crate::words::{self, Pairs, Sections};
 
 const USAGE: Failure = Failure::Usage { area: "alert", command: "" };
 
@@ -22,72 +21,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             );
             config(context, rest)
         }
-        "create" => {
-            context.supports(&["-f"])?;
-            if rest.is_empty() {
-                return Err(USAGE);
-            }
-            let values = values(rest, &["id", "path", "description"])?;
-            context.change(|env| alert::create(env, &values))
-        }
-        "update" => {
-            context.supports(&["-f"])?;
-            let [id, rest @ ..] = rest else { return Err(USAGE) };
-            let values = values(rest, &["path", "description"])?;
-            context.change(|env| alert::update(env, id, &values))
-        }
-        "delete" | "remove" => {
-            context.supports(&["-f"])?;
-            if rest.is_empty() {
-                return Err(USAGE);
-            }
-            context.change(|env| alert::remove(env, rest))
-        }
-        "recipient" => recipient(context, rest),
         _ => Err(USAGE),
     }
-}
-
-fn recipient(context: &mut Context, words: &[String]) -> Cli {
-    let Some((command, rest)) = words.split_first() else { return Err(USAGE) };
-    match command.as_str() {
-        "add" => {
-            context.supports(&["-f", "--force"])?;
-            let [alert, rest @ ..] = rest else { return Err(USAGE) };
-            if rest.is_empty() {
-                return Err(USAGE);
-            }
-            let values = values(rest, &["id", "description", "value"])?;
-            let force = context.force();
-            context.change(|env| alert::add_recipient(env, alert, &values, force))
-        }
-        "update" => {
-            context.supports(&["-f", "--force"])?;
-            let [id, rest @ ..] = rest else { return Err(USAGE) };
-            let values = values(rest, &["description", "value"])?;
-            let force = context.force();
-            context.change(|env| alert::update_recipient(env, id, &values, force))
-        }
-        "delete" | "remove" => {
-            context.supports(&["-f"])?;
-            if rest.is_empty() {
-                return Err(USAGE);
-            }
-            context.change(|env| alert::remove_recipients(env, rest))
-        }
-        _ => Err(USAGE),
-    }
-}
-
-fn values(words: &[String], allowed: &[&str]) -> Cli<AlertSettings> {
-    let sections = Sections::split(words, &["options", "meta"]);
-    let options: Pairs = words::pairs(&sections.first)?;
-    words::reject_unknown(&options, allowed)?;
-    Ok(AlertSettings {
-        options,
-        parameters: words::pairs(&sections.flat("options"))?,
-        meta: words::pairs(&sections.flat("meta"))?,
-    })
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {

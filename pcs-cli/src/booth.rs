@@ -3,14 +3,14 @@
 
 use std::path::PathBuf;
 
-use admin::booth::{BoothError, BoothStatus, DEFAULT_NAME, Instance, TicketRequest};
+use action::syntax::words::sorted_pairs as pairs;
+use admin::booth::{BoothError, BoothStatus, DEFAULT_NAME, Instance};
 use pcs::booth::{self, Config};
 use pcs::cluster::service::ServiceAction;
 
 use crate::context::{Cli, Context, Failure, fail, print_error};
 use crate::hosts::{self, progress};
 use crate::json;
-use crate::words::sorted_pairs as pairs;
 
 impl From<BoothError> for Failure {
     fn from(error: BoothError) -> Self {
@@ -37,8 +37,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "destroy" => destroy(context, rest),
         "enable-authfile" | "clean-enable-authfile" => authfile(context, command, rest),
         "ticket" => ticket(context, rest),
-        "create" => create(context, rest),
-        "delete" | "remove" => remove(context, rest),
         "restart" => restart(context, rest),
         "sync" => sync(context, rest),
         "pull" => pull(context, rest),
@@ -164,17 +162,6 @@ fn ticket(context: &mut Context, words: &[String]) -> Cli {
             Ok(instance.write(&config)?)
         }
         Some(("delete" | "remove", [name])) => remove_ticket(context, name),
-        Some(("grant", rest)) => request(context, TicketRequest::Grant, rest),
-        Some(("revoke", rest)) => request(context, TicketRequest::Revoke, rest),
-        Some((verb @ ("standby" | "unstandby"), [name])) => {
-            context.supports(&[])?;
-            context.call(|session| session.set_ticket_standby(name, verb == "standby"))
-        }
-        Some(("cleanup", [name])) => {
-            context.supports(&["--force"])?;
-            let force = context.force();
-            context.call(|session| session.clean_up_ticket(name, force))
-        }
         _ => usage("ticket"),
     }
 }
@@ -196,47 +183,6 @@ fn remove_ticket(context: &mut Context, name: &str) -> Cli {
     Ok(())
 }
 
-/// Asks booth to grant or revoke a ticket.
-fn request(context: &mut Context, request: TicketRequest, words: &[String]) -> Cli {
-    context.supports(&["--name"])?;
-    let instance = instance(context)?;
-    let (ticket, site) = match words {
-        [ticket] => (ticket, None),
-        [ticket, site] => (ticket, Some(site.as_str())),
-        _ => return usage("ticket"),
-    };
-    let notes = context.call(|session| session.request_ticket(&instance, request, ticket, site))?;
-    notes.iter().for_each(|note| context.warn(&format!("booth reports: {note}")));
-    Ok(())
-}
-
-fn create(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["-f", "--force", "--name"])?;
-    let [word, address] = words else { return usage("create") };
-    if word != "ip" {
-        return usage("create");
-    }
-    let instance = instance(context)?;
-    let (config, force) = (instance.resource_parameter(), context.force());
-    context.change(|env| booth::create(env, instance.name(), &config, address, force))?;
-    if !context.has("-f") && !instance.may_have_site(address) {
-        context.warn(&format!("{address} is not a site in '{config}', so booth will not start"));
-    }
-    Ok(())
-}
-
-fn remove(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["-f", "--force", "--name"])?;
-    if !words.is_empty() {
-        return usage("remove");
-    }
-    let instance = instance(context)?;
-    let (config, force) = (instance.resource_parameter(), context.force());
-    let ids = context.read(|env| booth::resources(env, instance.name(), &config, force))?;
-    context.stop_before_delete(&ids)?;
-    context.change(|env| booth::remove(env, instance.name(), &config, force))
-}
-
 fn restart(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--name"])?;
     if !words.is_empty() {
@@ -244,9 +190,9 @@ fn restart(context: &mut Context, words: &[String]) -> Cli {
     }
     let instance = instance(context)?;
     let (config, force) = (instance.resource_parameter(), context.force());
-    let mut ids = context.read(|env| booth::resources(env, instance.name(), &config, force))?;
-    ids.truncate(1);
-    crate::resource::live::run(context, "restart", &ids)
+    let ids = context.read(|env| booth::resources(env, instance.name(), &config, force))?;
+    let resource = ids.into_iter().next().unwrap_or_default();
+    crate::change::perform(context, action::ResourceRestart { resource, node: None }.into())
 }
 
 fn pull(context: &mut Context, words: &[String]) -> Cli {

@@ -9,7 +9,6 @@ use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentSource as _, OptionClass};
 
-use crate::arguments::VALUED;
 use crate::context::{Cli, Context, Failure};
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL, Row};
@@ -93,7 +92,9 @@ fn complete(context: &mut Context, typed: &[&str]) -> Candidates {
     let mut file = None;
     let mut rest = before.iter();
     while let Some(word) = rest.next() {
-        if matches!(*word, "-f" | "-u" | "-p") || VALUED.contains(word) {
+        if matches!(*word, "-f" | "-u" | "-p")
+            || action::syntax::long_options().any(|option| option == (*word, true))
+        {
             let value = rest.next().copied();
             if *word == "-f" {
                 file = value;
@@ -139,7 +140,7 @@ fn matches_command(typed: &[&str], name: &[&str]) -> bool {
 }
 
 fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> Candidates {
-    let rows: Vec<&Row> = usage::commands().filter(|row| row.0 == area).collect();
+    let rows: Vec<Row> = usage::commands().filter(|row| row.0 == area).collect();
     let mut found = Candidates::new();
     // Offer the next word of each command that matches so far.
     let mut places = Vec::new();
@@ -164,7 +165,7 @@ fn in_area(context: &mut Context, area: &str, rest: &[&str], current: &str) -> C
         from_document(&cib, area, command, place, current, &mut found);
     }
     // Offer the arguments of the longest command that has been typed completely.
-    let taken = |row: &&&Row| {
+    let taken = |row: &&Row| {
         let name: Vec<&str> = words_of(row.1).collect();
         (rest.len() >= name.len() && matches_command(rest, &name)).then_some(name.len())
     };

@@ -2,6 +2,7 @@
 
 use std::io::Write as _;
 
+use action::syntax::{Arguments, ParseError};
 use admin::hosts::HostsError;
 use admin::plan::DryRun;
 use admin::{ConfFile, Host, Session, Source};
@@ -13,7 +14,6 @@ pub(crate) use crate::output::print_error;
 pub(crate) use client::hosts::reason;
 pub(crate) use waiting::wait_timeout;
 
-use crate::arguments::Arguments;
 use crate::output::Printer;
 use crate::{colour, usage};
 
@@ -44,6 +44,27 @@ impl From<String> for Failure {
     }
 }
 
+impl From<ParseError> for Failure {
+    /// Converts the error. [`Context::parse_failure`] also prints the hints of a failed check.
+    fn from(error: ParseError) -> Self {
+        match error {
+            ParseError::Usage { area, command } => Self::Usage { area, command },
+            ParseError::Text(text) => Self::Text(text),
+            ParseError::Rejected(reports, cause) => Self::of_rejection(&reports, &cause),
+            ParseError::Unsupported { options, is_hinted } => {
+                let (noun, verb) =
+                    if options.len() == 1 { ("option", "is") } else { ("options", "are") };
+                let options = pcs::text::quoted(options);
+                let hint = "\nHint: Syntax has changed from previous version. See 'man pcs' -> Changes in pcs-0.12.";
+                let hint = if is_hinted { hint } else { "" };
+                Self::Text(format!(
+                    "Specified {noun} {options} {verb} not supported in this command{hint}"
+                ))
+            }
+        }
+    }
+}
+
 impl From<HostsError> for Failure {
     fn from(error: HostsError) -> Self {
         Self::of_hosts(&error)
@@ -51,6 +72,19 @@ impl From<HostsError> for Failure {
 }
 
 impl Failure {
+    /// Prints the reports of a request that the `pcs` crate has rejected.
+    fn of_rejection(reports: &[pcs::Report], cause: &pcs::Failed) -> Self {
+        reports.iter().for_each(|report| print_error(&report.text()));
+        match cause {
+            pcs::Failed::Reported => {
+                print_error("Error: Errors have occurred, therefore pcs is unable to continue")
+            }
+            pcs::Failed::ReportedWithoutSummary => {}
+            pcs::Failed::Because(report) => print_error(&report.text()),
+        }
+        Self::Reported
+    }
+
     /// Converts the error of an operation on cluster hosts to a `Failure`. Prints the error
     /// immediately if it has several messages.
     fn of_hosts(error: &HostsError) -> Self {
@@ -199,38 +233,12 @@ impl Context {
 
     /// Returns an error if an option that is not in `options` is given.
     pub(crate) fn supports(&self, options: &[&str]) -> Cli {
-        let mut unsupported = self.arguments.unsupported(options);
-        // Any command that accepts `-f` also accepts `--plan` and `--if-version`, unless it contacts other hosts too.
-        if options.contains(&"--plan")
-            || (options.contains(&"-f") && (self.has("-f") || !options.contains(&"--skip-offline")))
-        {
-            unsupported.retain(|option| {
-                !["--plan", "--if-version"].contains(option)
-                    && (*option != "--output-format" || !self.has("--plan"))
-            });
+        let options = self.arguments.unsupported(options);
+        if options.is_empty() {
+            Ok(())
+        } else {
+            Err(ParseError::Unsupported { options, is_hinted: false }.into())
         }
-        if unsupported.is_empty() {
-            return Ok(());
-        }
-        let many = if unsupported.len() == 1 { " " } else { "s " };
-        let verb = if unsupported.len() == 1 { "is" } else { "are" };
-        fail(format!(
-            "Specified option{many}{} {verb} not supported in this command",
-            pcs::text::quoted(unsupported)
-        ))
-    }
-
-    /// Like `supports`, but adds a hint that the command's syntax has changed in pcs 0.12.
-    pub(crate) fn supports_hinted(&self, options: &[&str]) -> Cli {
-        let result = self.supports(options);
-        if let Err(Failure::Text(text)) = &result {
-            print_error(&format!("Error: {text}"));
-            print_error(
-                "Hint: Syntax has changed from previous version. See 'man pcs' -> Changes in pcs-0.12.",
-            );
-            return Err(Failure::Reported);
-        }
-        result
     }
 
     /// Returns the validated value of `--output-format`, which defaults to `text`.

@@ -1,13 +1,12 @@
 //! `pcs resource defaults` and `pcs resource op defaults`.
 
-use pcs::defaults::{self, Defaults, Kind, NewSet};
+use pcs::defaults::{Defaults, Kind};
 use pcs::nvset::SetView;
 use pcs::rule::RuleView;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
 use crate::text;
-use crate::words::{self, Sections};
 
 /// Runs `pcs resource defaults …`.
 pub(crate) fn resources(context: &mut Context, words: &[String]) -> Cli {
@@ -25,8 +24,6 @@ fn usage(kind: Kind, command: &'static str) -> Failure {
         (Kind::Operations, "") => "op defaults ",
         (Kind::Resources, "config") => "defaults",
         (Kind::Operations, "config") => "op defaults",
-        (Kind::Resources, "set update") => "defaults set update",
-        (Kind::Operations, "set update") => "op defaults set update",
         (Kind::Resources, _) => "defaults set",
         (Kind::Operations, _) => "op defaults set",
     };
@@ -38,77 +35,9 @@ fn run(context: &mut Context, words: &[String], kind: Kind) -> Cli {
         words.split_first().map_or(("config", words), |(word, rest)| (word.as_str(), rest));
     match command {
         "config" => config(context, rest, kind),
-        "update" if rest.is_empty() => Ok(()),
-        "update" => {
-            context.supports(&["-f", "--force"])?;
-            let pairs = words::pairs(rest)?;
-            context.change(|env| defaults::update(env, kind, &pairs))
-        }
-        "set" => run_set(context, rest, kind),
-        // This is the syntax of pcs 0.11 and earlier:
-        // `pcs resource defaults resource-stickiness=100`.
-        old if old.contains('=') => {
-            context.supports(&["-f", "--force"])?;
-            let area = kind.command();
-            context.deprecated(&format!(
-                "'pcs {area} <name>=<value>' is now 'pcs {area} update <name>=<value>'; the old spelling still works"
-            ));
-            let pairs = words::pairs(words)?;
-            context.change(|env| defaults::update(env, kind, &pairs))
-        }
+        "set" => Err(usage(kind, "set")),
         _ => Err(usage(kind, "")),
     }
-}
-
-fn run_set(context: &mut Context, words: &[String], kind: Kind) -> Cli {
-    let Some((command, rest)) = words.split_first() else { return Err(usage(kind, "set")) };
-    match command.as_str() {
-        "create" => create(context, rest, kind),
-        "delete" | "remove" => {
-            context.supports(&["-f"])?;
-            if rest.is_empty() {
-                return Ok(());
-            }
-            context.change(|env| defaults::delete(env, kind, rest))
-        }
-        "update" => {
-            context.supports(&["-f"])?;
-            let [id, rest @ ..] = rest else { return Err(usage(kind, "set update")) };
-            let sections = Sections::split(rest, &["meta"]);
-            if !sections.first.is_empty() {
-                return Err(usage(kind, "set update"));
-            }
-            sections.once()?;
-            let meta = words::pairs(&sections.flat("meta"))?;
-            context.change(|env| defaults::update_set(env, kind, id, &meta))
-        }
-        _ => Err(usage(kind, "set")),
-    }
-}
-
-fn create(context: &mut Context, words: &[String], kind: Kind) -> Cli {
-    context.supports(&["-f", "--force"])?;
-    let sections = Sections::split(words, &["meta", "rule"]);
-    sections.once()?;
-    let meta = words::pairs(&sections.flat("meta"))?;
-    let options = words::pairs(&sections.first)?;
-    let new = NewSet {
-        id: pcs::nvset::get(&options, "id").map(str::to_owned),
-        options: options.into_iter().filter(|(name, _)| name != "id").collect(),
-        meta,
-        rule: rule_words(context, &sections),
-    };
-    let force = context.force();
-    context.change(|env| defaults::create(env, kind, &new, force))
-}
-
-/// Joins the words of a rule. Warns if there are several, because that syntax is deprecated.
-fn rule_words(context: &mut Context, sections: &Sections) -> Option<String> {
-    let words = sections.flat("rule");
-    if words.len() > 1 {
-        context.deprecated("Specifying a rule as multiple arguments is deprecated and might be removed in a future release, specify the rule as a single string instead");
-    }
-    Some(words.join(" ")).filter(|rule| !rule.is_empty())
 }
 
 fn config(context: &mut Context, words: &[String], kind: Kind) -> Cli {

@@ -57,10 +57,7 @@ pub(crate) fn apply(context: &mut Context, words: &[String]) -> Cli {
         _ => return usage,
     };
     context.update_source();
-    let wait = context.wait_quietly()?;
-    if wait.is_some() && context.has("-f") {
-        return fail("Cannot use '-f' together with '--wait'");
-    }
+    let wait = context.wait_on_cluster()?;
     let wanted = read(&file)?;
     let Some((before, after)) = context.call(|session| session.apply_configuration(wanted))? else {
         context.print("Nothing to do: the configuration is as desired");

@@ -43,6 +43,17 @@ pub(crate) fn wait_after_start(context: &Context) -> Cli<Option<Duration>> {
     Ok(wait)
 }
 
+/// Takes the user and the password from `-u` and `-p`, or else asks for them.
+pub(crate) fn ask_credentials(context: &Context, auth: &mut action::HostAuthenticate) -> Cli {
+    let ask = |option, prompt, is_secret| match context.arguments.value(option) {
+        Some(value) => Ok(value.to_owned()),
+        None => prompt_line(prompt, is_secret),
+    };
+    auth.user = Some(ask("-u", "Username", false)?);
+    auth.password = ask("-p", "Password", true)?;
+    Ok(())
+}
+
 /// Parses `--skip-offline`.
 pub(crate) fn offline(context: &Context) -> Offline {
     if context.has("--skip-offline") { Offline::Skip } else { Offline::Refuse }
@@ -122,7 +133,7 @@ pub(crate) fn prompt_line(prompt: &str, secret: bool) -> Cli<String> {
     let read = input.lock().read_line(&mut line);
     if let Some(former) = former {
         if tcsetattr(&input, OptionalActions::Now, &former).is_err() {
-            print_error("Warning: the terminal still hides what is typed, 'stty echo' mends it");
+            print_error("Warning: the terminal still hides what is typed, run 'stty echo'");
         }
         print_error("");
     }

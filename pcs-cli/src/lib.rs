@@ -3,9 +3,9 @@
 mod acl;
 mod agent_text;
 mod alert;
-mod arguments;
 mod booth;
 mod capabilities;
+mod change;
 mod cluster;
 mod colour;
 mod completion;
@@ -16,7 +16,6 @@ mod defaults;
 mod desired;
 mod director;
 mod disaster_recovery;
-mod element;
 mod host;
 pub(crate) mod hosts;
 mod import;
@@ -38,22 +37,21 @@ mod tests;
 mod text;
 mod time_option;
 mod usage;
-mod words;
 
-use arguments::{ArgumentError, Arguments};
+use action::syntax::{self, ArgumentError, Arguments};
 pub use capabilities::CAPABILITIES;
 use context::{Cli, Context, Failure};
 
 /// Returns every command with its arguments, as shown in the help.
 pub fn commands() -> impl Iterator<Item = (String, &'static str)> {
     usage::commands().map(|(area, command, arguments, _)| {
-        (format!("{area} {command}").trim_end().to_owned(), *arguments)
+        (format!("{area} {command}").trim_end().to_owned(), arguments)
     })
 }
 
 /// Runs one command and returns its exit status.
 pub fn run(argv: &[String]) -> i32 {
-    let modern = arguments::with_promoted(argv);
+    let modern = syntax::with_promoted(argv);
     let arguments = match Arguments::parse(modern.as_deref().unwrap_or(argv)) {
         Ok(arguments) => arguments,
         Err(ArgumentError::Unknown(error)) => {
@@ -89,7 +87,8 @@ pub fn version(full: bool) -> String {
     text
 }
 
-/// The handler of a top-level command such as `resource`. It receives the remaining arguments.
+/// The handler of a top-level command such as `resource`, for those of its commands that describe no
+/// action. It receives the remaining arguments.
 type Command = fn(&mut Context, &[String]) -> Cli;
 
 fn dispatch(context: &mut Context) -> Cli {
@@ -120,6 +119,10 @@ fn dispatch(context: &mut Context) -> Cli {
         context.print(usage::help(&of).trim_end());
         return Ok(());
     }
+    if let Some(found) = syntax::find(&words) {
+        context.call(admin::Session::check_required_version)?;
+        return change::run(context, found);
+    }
     let run: Command = match area.as_str() {
         // Skip the `--if-version` check below. `apply` does it itself, because its `-f` may name
         // the desired configuration instead of a CIB file.
@@ -138,7 +141,7 @@ fn dispatch(context: &mut Context) -> Cli {
         "alert" => alert::run,
         "director" => director::run,
         "booth" => booth::run,
-        "cib" => element::run,
+        "cib" => resource::element,
         "dr" => disaster_recovery::run,
         "client" => local_auth::run,
         "completion" => completion::run,

@@ -7,7 +7,6 @@ use pcs::text::quoted;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::json;
-use crate::words;
 
 const AREA: &str = "property";
 
@@ -19,8 +18,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (command, rest) =
         words.split_first().map_or(("config", words), |(word, rest)| (word.as_str(), rest));
     match command {
-        "set" => set(context, rest),
-        "unset" => unset(context, rest),
         "config" | "list" | "show" => {
             if command != "config" {
                 context.deprecated(&format!(
@@ -34,34 +31,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "get_cluster_properties_definition" => definitions(context, rest),
         _ => Err(Failure::Usage { area: AREA, command: "" }),
     }
-}
-
-fn set(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--force", "-f"])?;
-    if words.is_empty() {
-        return Err(Failure::Usage { area: AREA, command: "set" });
-    }
-    let pairs = words::pairs(words)?;
-    change(context, &pairs)
-}
-
-fn unset(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--force", "-f"])?;
-    if words.is_empty() {
-        return Err(Failure::Usage { area: AREA, command: "unset" });
-    }
-    if !context.force() {
-        words::reject_duplicates(words)?;
-    }
-    let names: std::collections::BTreeSet<&String> = words.iter().collect();
-    let pairs: words::Pairs = names.into_iter().map(|name| (name.clone(), String::new())).collect();
-    change(context, &pairs)
-}
-
-fn change(context: &mut Context, pairs: &words::Pairs) -> Cli {
-    let force = context.force();
-    let sbd = context.session.host().sbd_mode(pairs, context.is_live());
-    context.change(|env| property::set(env, pairs, force, sbd))
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {

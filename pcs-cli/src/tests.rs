@@ -2,9 +2,9 @@
 
 use proptest::prelude::*;
 
-use crate::arguments::{Arguments, FLAGS, VALUED};
 use crate::context::{Context, Failure};
 use crate::usage;
+use action::syntax::{Arguments, long_options};
 
 /// The CIBs that the tested commands start from: one with every kind of element, and two empty
 /// ones.
@@ -136,10 +136,10 @@ fn word() -> impl Strategy<Value = String> {
         .flat_map(|row| row.1.split(' ').chain(row.2.split(' ')))
         .map(|word| word.trim_matches(|c: char| "[]()<>|.".contains(c)).to_owned())
         .collect();
-    let options: Vec<&str> = FLAGS
-        .iter()
-        .chain(VALUED)
-        .copied()
+    let options: Vec<&str> = long_options()
+        .map(|(option, _)| option)
+        .collect::<std::collections::BTreeSet<_>>()
+        .into_iter()
         .filter(|option| !EXCLUDED_OPTIONS.contains(option) && *option != "--corosync_conf")
         .collect();
     prop_oneof![

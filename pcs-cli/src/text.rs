@@ -1,6 +1,6 @@
 //! Indentation, and quoting for the shell.
 
-pub(crate) use admin::syntax::quote;
+pub(crate) use model::shell::quote;
 
 /// Indents lines by one level.
 pub(crate) fn indent(lines: Vec<String>) -> Vec<String> {

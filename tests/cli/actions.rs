@@ -3,11 +3,13 @@
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-use admin::action::{Action, Change, ChangePlan};
+use action::{Action, Class};
+use admin::action::{Change, ChangePlan, of_remedy};
 use admin::{Error, Host, Session, Source};
 use serde_json::{Value, json};
 
 use crate::home::TestDir;
+use crate::random_actions::{Generator, seeds};
 
 /// The variable that tells a test that it runs in the child process of [`with_agents`].
 const CHILD: &str = "SYSTOLE_ACTIONS_TEST";
@@ -120,6 +122,108 @@ fn an_action_and_its_commands_give_the_same_configuration() {
             assert_eq!(configuration(&by_action), configuration(&by_shell), "{commands}");
         }
     });
+}
+
+/// The actions whose commands name files. The test above runs the command of the first.
+const WITH_FILES: [&str; 2] = ["cluster.apply", "cluster.import"];
+
+/// Returns an action without the fields that its command asks for in a prompt.
+fn without_answers(mut action: Action) -> Action {
+    match &mut action {
+        Action::HostAuthenticate(auth) => auth.password.clear(),
+        Action::QuorumUnblock(unblock) => unblock.nodes.clear(),
+        Action::ClusterDestroy(destroy) => destroy.name.clear(),
+        _ => {}
+    }
+    action
+}
+
+/// Returns the actions that `action` is reduced to, unless a command cannot express it.
+fn printable_parts(action: &Action, cib: &cib::Element) -> Option<Vec<Action>> {
+    let parts = action.resolve(cib);
+    let is_valid = |one: &Action| one.command_line(cib, false).error().is_none();
+    (is_valid(action) && parts.iter().all(is_valid)).then_some(parts)
+}
+
+#[test]
+fn the_printed_command_of_every_action_is_parsed_as_that_action() {
+    let cib = cib::parse(
+        r#"<cib><configuration><resources><primitive id="a" class="ocf" type="A"/>
+        <primitive id="power" class="stonith" type="fence_x"/></resources>
+        <acls><acl_target id="b"/></acls></configuration></cib>"#,
+    );
+    let (cib, mut generator) = (cib.unwrap(), Generator::new());
+    for kind in generator.kinds().iter().filter(|kind| !WITH_FILES.contains(&kind.as_str())) {
+        let mut count = 0;
+        for seed in seeds(400) {
+            generator.rng.seed(seed);
+            let json = generator.action(kind);
+            let action: Action = serde_json::from_value(json.clone()).expect(kind);
+            for part in printable_parts(&action, &cib).unwrap_or_default() {
+                let line = part.command_line(&cib, false);
+                // A parser also refuses wrong values, as the next test checks.
+                let Some((parsed, _)) = action::syntax::parse_line(&line.to_words(), Some(&cib))
+                else {
+                    continue;
+                };
+                let shown = json!(parsed);
+                assert!(parsed == without_answers(part), "seed {seed}: {json}\n{line}\n{shown}");
+                count += 1;
+            }
+        }
+        assert!(count >= 5, "only {count} commands of {kind} were parsed");
+    }
+}
+
+#[test]
+fn a_command_and_its_action_give_the_same_configuration_or_both_fail() {
+    with_agents(|| {
+        let (base, by_action, by_shell, mut generator) = (home(), home(), home(), Generator::new());
+        let (mut accepted, mut refused) = (0, 0);
+        for (number, sample) in (0..).zip(samples()) {
+            let kind = sample["action"].as_str().unwrap();
+            for seed in seeds(6).filter(|_| !WITH_FILES.contains(&kind)) {
+                // Replace some fields of the sample, so that many actions stay valid.
+                generator.rng.seed(seed * 1_000 + number);
+                let mut json = sample.clone();
+                for (field, value) in generator.action(kind).as_object().unwrap() {
+                    if generator.rng.u8(..3) == 0 {
+                        json[field] = value.clone();
+                    }
+                }
+                let (change, cib) = (change(json.clone()), cib::parse(&base.document()).unwrap());
+                let Some(parts) = printable_parts(&change.actions[0], &cib) else { continue };
+                let lines = parts
+                    .iter()
+                    .map(|part| format!("{} && ", part.command_line(&cib, change.force)));
+                let commands = lines.collect::<String>() + "echo succeeded";
+                [&by_action, &by_shell]
+                    .iter()
+                    .for_each(|home| home.write("cib.xml", &base.document()));
+                let (result, output) =
+                    (session(&by_action).apply_change(&change), by_shell.shell(&commands));
+                let case = format!("seed {seed}: {json}\n{result:?}\n{commands}\n{output}");
+                assert_eq!(result.is_ok(), output.contains("succeeded"), "{case}");
+                if result.is_ok() {
+                    assert_eq!(configuration(&by_action), configuration(&by_shell), "{case}");
+                }
+                *(if result.is_ok() { &mut accepted } else { &mut refused }) += 1;
+            }
+            apply(&base, sample).unwrap();
+        }
+        assert!(accepted > refused / 2 && refused > accepted / 10, "{accepted} and {refused}");
+    });
+}
+
+#[test]
+fn every_action_that_edits_the_configuration_has_a_sample() {
+    let mut generator = Generator::new();
+    let mut missing = generator.kinds();
+    missing.retain(|kind| {
+        let action: Action = serde_json::from_value(generator.action(kind)).unwrap();
+        action.class() == Class::Edit && samples().all(|sample| sample["action"] != **kind)
+    });
+    assert_eq!(missing, [""; 0]);
 }
 
 #[test]
@@ -330,8 +434,7 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
         let home = home();
         let device = json!({"action": "resource.create", "resource": "power", "agent": "stonith:fence_nosuch", "force": true});
         apply(&home, json!([address("a", "10.0.0.1"), device])).unwrap();
-        let action =
-            |line: &str| Action::of_remedy(&status::problem::Remedy::run("", line.split(' ')));
+        let action = |line: &str| of_remedy(&status::problem::Remedy::run("", line.split(' ')));
         for line in [
             "pcs node unstandby ser1",
             "pcs node unmaintenance ser1",
@@ -351,6 +454,7 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
             "pcs resource enable a",
             "pcs resource disable a",
             "pcs resource manage a",
+            "pcs resource manage a --monitor",
             "pcs resource clear a",
             "pcs resource cleanup",
             "pcs resource cleanup a",
@@ -374,7 +478,8 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
         }
         for line in [
             "pcs resource explain a",
-            "pcs resource manage a --monitor",
+            "pcs resource delete a --force",
+            "pcs quorum unblock",
             "pcs cluster enable",
             "pcs cluster doctor",
             "pcs host auth ser1",
@@ -393,7 +498,7 @@ fn the_command_of_a_remedy_survives_the_round_trip() {
         assert!(!home.document().contains("cli-ban"));
         let elsewhere =
             status::problem::Remedy::run("", ["stonith_admin", "--query", "power"]).on_node("ser2");
-        assert_eq!(Action::of_remedy(&elsewhere), None);
+        assert_eq!(of_remedy(&elsewhere), None);
     });
 }
 

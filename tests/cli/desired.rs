@@ -118,11 +118,11 @@ fn an_invalid_desired_file_is_reported_and_changes_nothing() {
         ),
         (
             "{\"a\": ",
-            "Error: `bad` is no valid JSON: EOF while parsing a value at line 1 column 6\nexit 1\n",
+            "Error: `bad` is not valid JSON: EOF while parsing a value at line 1 column 6\nexit 1\n",
         ),
         (
             "{\"cib\": 1}",
-            "Error: `bad` is no desired configuration: `cib` in the file is no object\nexit 1\n",
+            "Error: `bad` is not a configuration as 'pcs export' writes it: `cib` in the file is no object\nexit 1\n",
         ),
         (
             "<configuration><nodes><node uname=\"ser3\"/></nodes></configuration>",

@@ -67,7 +67,7 @@ fn prepare(sample: &Path) -> (TestDir, String, Vec<Source>) {
 fn secrets(sources: &[Source]) -> String {
     let mut text = String::new();
     for planned in import::import(sources, &Facts::default()).steps {
-        for (name, value) in planned.command_line().secrets() {
+        for (name, value) in &planned.command_line().secrets() {
             writeln!(text, "{name}='{}'", value.replace('\'', r"'\''")).expect("a string grows");
         }
     }

@@ -48,6 +48,7 @@ mod plan;
 #[path = "../common/program.rs"]
 mod program;
 mod properties;
+mod random_actions;
 mod recorded;
 mod report_tool;
 mod resource_answers;

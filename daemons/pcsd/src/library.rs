@@ -8,7 +8,6 @@ use admin::{Host, Session, Source};
 use client::live::Endpoint;
 use model::Paths;
 use pcs::cluster::protocol::HostState;
-use pcs::property::{self, Sbd};
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::error::RequestError;
@@ -73,13 +72,7 @@ impl Library {
 
     /// Removes the cluster property `stonith-watchdog-timeout`.
     pub(crate) async fn remove_watchdog_timeout(&self, user: &str) -> Result<(), RequestError> {
-        let pairs = vec![("stonith-watchdog-timeout".to_owned(), String::new())];
-        // Force the change, because the property may not be set. A forced change ignores the SBD
-        // mode, so `Sbd::Off` is only a placeholder.
-        self.call(user, move |session| {
-            session.change(|env| property::set(env, &pairs, true, Sbd::Off))
-        })
-        .await
+        self.call(user, Session::remove_watchdog_timeout).await
     }
 
     async fn call<T: Send + 'static>(

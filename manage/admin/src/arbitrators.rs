@@ -9,7 +9,7 @@ use crate::{Error, Progress, Result, Session};
 
 impl Session {
     /// Returns the names of the nodes that are arbitrators now.
-    pub fn arbitrators(&mut self) -> Result<Vec<String>> {
+    pub(crate) fn arbitrators(&mut self) -> Result<Vec<String>> {
         // Most clusters have none, which corosync.conf tells without reading the status section.
         let conf = self.is_live().then(|| self.host().corosync_conf().ok()).flatten();
         if conf.is_some_and(|conf| conf.arbitrators().is_empty()) {
@@ -32,21 +32,23 @@ impl Session {
         }
     }
 
-    /// Turns the attribute `standby` or `maintenance` of nodes on or off.
+    /// Returns the nodes whose resources a standby or a maintenance is about: `nodes`, or with
+    /// `is_all` every node that is not an arbitrator.
     ///
     /// # Errors
-    /// Returns [`Error::Arbitrator`] if it would be turned on for an arbitrator.
-    pub fn switch_nodes(
+    /// Returns [`Error::Arbitrator`] if one of `nodes` is an arbitrator.
+    pub(crate) fn nodes_with_resources(
         &mut self,
         nodes: &[String],
-        attribute: &'static str,
-        is_on: bool,
-    ) -> Result {
-        if is_on {
-            self.refuse_arbitrators(nodes)?;
+        is_all: bool,
+    ) -> Result<Vec<String>> {
+        if !is_all {
+            return self.refuse_arbitrators(nodes).map(|()| nodes.to_vec());
         }
-        let value = if is_on { "on" } else { "" };
-        self.change(|env| pcs::node::set_attribute(env, nodes, attribute, value))
+        let (mut all, arbitrators) =
+            (pcs::node::all_names(&self.configuration()?), self.arbitrators()?);
+        all.retain(|name| !arbitrators.contains(name));
+        Ok(all)
     }
 
     /// Warns of each new setting that names an arbitrator and therefore has no effect.

@@ -28,7 +28,7 @@ impl Session {
     ///
     /// # Errors
     /// Returns [`Error::Rejected`] if the edit fails, and the errors of [`Self::commit`].
-    pub fn change<T>(
+    pub(crate) fn change<T>(
         &mut self,
         edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
     ) -> Result<T> {

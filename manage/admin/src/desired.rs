@@ -8,22 +8,17 @@ use crate::{Result, Session};
 /// An error in the text of a desired configuration. Its text follows the name of the file.
 #[derive(Debug, thiserror::Error)]
 pub enum ParseError {
-    #[error("is no valid JSON: {0}")]
+    #[error("is not valid JSON: {0}")]
     Json(serde_json::Error),
-    #[error("is no desired configuration: {0}")]
+    #[error("is not a configuration as 'pcs export' writes it: {0}")]
     Shape(desired::ShapeError),
-    #[error("is no valid XML: {0}")]
+    #[error("is not valid XML: {0}")]
     Xml(String),
-}
-
-/// Returns `true` if the text is meant to be JSON rather than XML.
-pub fn is_json(text: &str) -> bool {
-    text.trim_start().starts_with(['{', '['])
 }
 
 /// Parses a desired configuration in XML or JSON.
 pub fn parse(text: &str) -> Result<Element, ParseError> {
-    if is_json(text) {
+    if desired::is_json(text) {
         let value = serde_json::from_str(text).map_err(ParseError::Json)?;
         desired::from_json(&value).map_err(ParseError::Shape)
     } else {

@@ -111,6 +111,19 @@ pub enum Error {
         "Node '{0}' is a remote or guest node, so the cluster does not run there. To take it out of use: pcs node standby {0}. To connect to it again: pcs resource cleanup {0}"
     )]
     RemoteNode(String),
+    #[error(
+        "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
+         rename-corosync {old} {new}' first, use --force to override"
+    )]
+    NotRenamed { old: String, new: String },
+    #[error(
+        "node '{node}' seems to be still in the cluster, it {}; remove it with 'pcs cluster node \
+         remove {node}'",
+        if *is_member { "runs" } else { "is in corosync.conf" }
+    )]
+    NotRemoved { node: String, is_member: bool },
+    #[error(transparent)]
+    Disks(#[from] crate::hosts::DisksError),
     #[error("this command needs a running cluster, not a file")]
     NeedsCluster,
     #[error("this command changes nothing, so there is no plan to show")]

@@ -1,7 +1,7 @@
 //! Administration of a cluster, as a library. `pcs` and the `crm_*` tools are built on it.
 //!
-//! A [`Session`] works on the running cluster of this host or on a CIB file. Its methods take typed
-//! requests and return typed results or an [`Error`]. Long operations report their [`Progress`] to
+//! A [`Session`] works on the running cluster of this host or on a CIB file. It performs the actions
+//! of the crate `action`, and returns typed results or an [`Error`]. Long operations report their [`Progress`] to
 //! an [`Observer`].
 //!
 //! The library never prints, exits or reads environment variables. The caller passes in what it
@@ -14,8 +14,9 @@
 //! changed in the meantime:
 //!
 //! ```
+//! use action::ResourceCreate;
+//! use admin::action::Modifiers;
 //! use admin::{Error, Host, Session, Source};
-//! use pcs::resource::create;
 //!
 //! # fn main() -> Result<(), Box<dyn std::error::Error>> {
 //! # let directory = tempfile::tempdir()?;
@@ -23,27 +24,27 @@
 //! # std::fs::write(&file, include_str!("../../../docs/explain/stays.xml"))?;
 //! // `Source::Cluster` selects the running cluster instead.
 //! let mut session = Session::new(Source::File(file), Host::new("example"));
-//! let request = create::Request {
-//!     id: "proxy".to_owned(),
-//!     agent: "systemd:nginx".to_owned(),
-//!     force: true, // The agent need not be installed on this host.
-//!     ..create::Request::default()
+//! let create = |id: &str| {
+//!     let (resource, agent) = (id.to_owned(), "systemd:nginx".to_owned());
+//!     ResourceCreate { resource, agent, ..ResourceCreate::default() }.into()
 //! };
+//! // With `force`, the agent need not be installed on this host.
+//! let forced = Modifiers { force: true, ..Modifiers::default() };
 //!
-//! let plan = session.plan(|session| session.create_resource(&request))?;
+//! let plan = session.plan(|session| session.perform(&create("proxy"), &forced))?;
 //! println!("{plan}");
 //! let action = &plan.steps[0].actions[0];
 //! assert_eq!((action.verb.as_str(), action.subject.as_str()), ("Start", "proxy"));
 //! assert!(pcs::resource::find(&session.configuration()?, "proxy").is_none());
 //!
 //! session.require_version(plan.version);
-//! session.create_resource(&request)?;
+//! session.perform(&create("proxy"), &forced)?;
 //! assert!(pcs::resource::find(&session.configuration()?, "proxy").is_some());
 //!
 //! // The change has made the plan's version obsolete.
 //! session.require_version(plan.version);
-//! let second = create::Request { id: "cache".to_owned(), ..request };
-//! assert!(matches!(session.create_resource(&second), Err(Error::VersionMismatch { .. })));
+//! let second = session.perform(&create("cache"), &forced);
+//! assert!(matches!(second, Err(Error::VersionMismatch { .. })));
 //! # Ok(())
 //! # }
 //! ```
@@ -61,6 +62,7 @@ pub mod explain;
 mod features;
 mod fenced;
 pub mod fencing;
+mod former_nodes;
 pub mod history;
 mod host;
 pub mod hosts;
@@ -78,7 +80,6 @@ pub mod resource;
 mod sbd_mode;
 mod session;
 pub mod status;
-pub mod syntax;
 mod version;
 mod votes;
 mod wait;

@@ -4,7 +4,16 @@
 use pcs::nvset::{self, Pairs};
 use pcs::property::Sbd;
 
-use crate::Host;
+use crate::{Host, Result, Session};
+
+impl Session {
+    /// Removes the property `stonith-watchdog-timeout`, if it is set. pcsd calls this while it
+    /// enables or disables SBD, so it is not asked for the mode.
+    pub fn remove_watchdog_timeout(&mut self) -> Result {
+        let pairs = vec![("stonith-watchdog-timeout".to_owned(), String::new())];
+        self.change(|env| pcs::property::set(env, &pairs, true, Sbd::Off))
+    }
+}
 
 impl Host {
     /// Returns the SBD mode to use when validating a change of `properties`.

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
+use action::{DirectorCreate, GroupAdd};
+
 use crate::plan::Plan;
 use crate::remark::SourceLocation;
 use crate::service::is_ip;
-use crate::step::{CONNECTIONS_AGENT, NewResource, Step, pairs, quote};
+use crate::step::{CONNECTIONS_AGENT, NewResource, options, quote};
 
 /// The health check of a real server.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -148,11 +150,16 @@ impl VirtualServer {
         whole.options.sort_by_key(|(name, _)| ORDER.iter().position(|known| known == name));
         let id = plan.id(&self.name);
         let servers = whole.servers.iter().map(|server| server.text(common.is_none())).collect();
-        let options = pairs(common.map(|check| ("check", check)).into_iter().chain(whole.options));
-        let address = self.address.clone();
-        plan.push(Step::CreateDirector { id: id.clone(), address, servers, options });
+        let options =
+            options(common.map(|check| ("check", check)).into_iter().chain(whole.options));
+        let addresses = vec![self.address.clone()];
+        plan.push(DirectorCreate { director: id.clone(), addresses, servers, options });
         if let Some(group) = group.filter(|_| self.ip().is_none()) {
-            plan.push(Step::AddToGroup { group: group.to_owned(), members: vec![id] });
+            plan.push(GroupAdd {
+                group: group.to_owned(),
+                resources: vec![id],
+                ..Default::default()
+            });
         }
         true
     }

@@ -26,10 +26,7 @@ pub use keepalived::ScriptPath;
 pub use limits::{BYTES_MAX, FILES_MAX};
 pub use plan::{Facts, Plan, PlannedStep};
 pub use remark::{Remark, RemarkKind, SourceLocation, remarks_text};
-pub use step::{
-    CONNECTIONS_AGENT, CommandLine, Constraint, HostStep, NodeSetting, OptionSection, Scope,
-    SetKind, Step,
-};
+pub use step::{CONNECTIONS_AGENT, Scope, Step};
 
 use std::collections::BTreeSet;
 

@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use action::syntax::CommandLine;
+
 use crate::limits::{COMMANDS_MAX, RESULT_BYTES_MAX};
 use crate::remark::{Remark, RemarkKind, SourceLocation, remarks_text};
-use crate::step::{CommandLine, Scope, Step};
+use crate::step::{Scope, Step};
 
 /// The sections of the printed import script, in order, each with its heading.
 const TITLES: [(Scope, &str); 3] = [
@@ -40,7 +42,7 @@ impl PlannedStep {
             }
             step => step.command_line().hiding(is_private),
         };
-        if self.is_forced { command.forced() } else { command }
+        command.flag("--force", self.is_forced)
     }
 }
 
@@ -397,7 +399,7 @@ impl Plan {
     pub fn variables(&self) -> BTreeSet<String> {
         let mut variables = BTreeSet::new();
         for command in self.steps.iter().map(PlannedStep::command_line) {
-            variables.extend(command.secrets().map(|(name, _)| name.to_owned()));
+            variables.extend(command.secrets().into_iter().map(|(name, _)| name));
         }
         variables
     }

@@ -3,13 +3,16 @@
 
 use std::net::IpAddr;
 
+use action::{
+    AlertCreate, ClusterEnable, ClusterSetup, ClusterStart, HostAuthenticate, NamedHost,
+    RecipientAdd, ResourceMeta,
+};
 use corosync_conf::{ShortToken, TOKEN_MS_SAFE};
-use pcs::alert::AlertSettings;
-use pcs::cluster::setup::NewNode;
+use pcs::cluster::protocol::SUPERUSER;
 
 use crate::plan::Plan;
 use crate::remark::{RemarkKind, SourceLocation};
-use crate::step::{HostStep, NewResource, Step, pairs};
+use crate::step::{NewResource, Step, options};
 
 /// The longest `INTERFACE:LABEL` that Linux accepts.
 const LABEL_BYTES_MAX: usize = 15;
@@ -189,17 +192,13 @@ impl Mail {
         }
         let id = plan.id("mail");
         let given = [("smtp_server", &self.server), ("mail_from", &self.from)];
-        plan.push(Step::CreateAlert(AlertSettings {
-            options: pairs([("id", id.as_str()), ("path", "systole:mail")]),
-            parameters: pairs(
-                given.iter().filter_map(|(name, value)| Some((*name, value.as_ref()?))),
-            ),
-            meta: Vec::new(),
-        }));
+        let options =
+            options(given.iter().filter_map(|(name, value)| Some((*name, value.as_ref()?))));
+        let (alert, path) = (Some(id.clone()), Some("systole:mail".to_owned()));
+        plan.push(AlertCreate { alert, path, options, ..Default::default() });
         for (number, address) in (1..).zip(&self.to) {
-            let settings =
-                AlertSettings { options: pairs([("value", address)]), ..AlertSettings::default() };
-            plan.push(Step::AddRecipient { alert: id.clone(), number, settings });
+            let (alert, value) = (id.clone(), Some(address.clone()));
+            plan.push(Step::recipient(number, RecipientAdd { alert, value, ..Default::default() }));
         }
     }
 }
@@ -207,8 +206,8 @@ impl Mail {
 /// Sets the stickiness of one resource. The cluster default is left alone, so that other resources
 /// are unaffected.
 pub(crate) fn set_stickiness(id: &str, stickiness: u32, plan: &mut Plan) {
-    let meta = pairs([("resource-stickiness", stickiness.to_string())]);
-    plan.push(Step::SetMeta { resource: id.to_owned(), meta });
+    let meta = [("resource-stickiness", stickiness.to_string())].into();
+    plan.push(ResourceMeta { resource: id.to_owned(), meta });
 }
 
 /// Returns the corosync token timeout to use for the imported cluster's failure timeout `ms`. A
@@ -292,16 +291,24 @@ pub(crate) fn form_cluster(
     plan.note_node_count(nodes.len(), place);
     // Authenticate to each node by its first address if it has one, because its name may not
     // resolve.
-    let hosts = nodes.iter().map(|(node, addresses)| {
-        (node.clone(), addresses.first().filter(|address| *address != node).cloned())
+    let hosts = nodes.iter().map(|(node, addresses)| NamedHost {
+        name: node.clone(),
+        addresses: Vec::from_iter(addresses.first().filter(|address| *address != node).cloned()),
     });
-    plan.push(HostStep::Authenticate { hosts: hosts.collect() });
-    let nodes =
-        nodes.iter().cloned().map(|(name, addresses)| NewNode { name, addresses }).collect();
-    let token_ms = token_ms.map(|ms| usable_token(ms, place, plan));
-    plan.push(HostStep::SetUp { name: name.to_owned(), nodes, token_ms });
-    plan.push(HostStep::Start);
-    plan.push(HostStep::Enable);
+    let user = Some(SUPERUSER.to_owned());
+    plan.push(HostAuthenticate { hosts: hosts.collect(), user, ..Default::default() });
+    let totem = options(token_ms.map(|ms| ("token", usable_token(ms, place, plan).to_string())));
+    plan.push(ClusterSetup {
+        name: name.to_owned(),
+        nodes: nodes.iter().map(|(node, _)| node.clone()).collect(),
+        addresses: nodes.iter().filter(|(_, addresses)| !addresses.is_empty()).cloned().collect(),
+        totem,
+        no_start: true,
+        no_enable: true,
+        ..Default::default()
+    });
+    plan.push(ClusterStart::default());
+    plan.push(ClusterEnable::default());
 }
 
 /// Parses a duration with an optional fraction and unit into milliseconds. A number without a unit

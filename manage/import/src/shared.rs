@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pcs::resource::create::Target;
+use action::{Action, NewClone};
 
 use crate::plan::Plan;
 use crate::remark::SourceLocation;
-use crate::step::{Constraint, Step};
+use crate::step::{Step, constraint};
 
 /// The agents of system services. Two resources control the same service if they use the same one
 /// of these agents with equal parameters.
@@ -27,7 +27,7 @@ impl Member {
     /// If `step` creates a system service in a group, returns the agent and parameters that
     /// identify the service, and its `Member` entry.
     fn read(at: usize, step: &Step) -> Option<(String, Self)> {
-        let Step::CreateResource(request) = step else { return None };
+        let Some(Action::ResourceCreate(request)) = step.action() else { return None };
         let (id, group) = new_member(step)?;
         if !SERVICES.iter().any(|service| request.agent.starts_with(service)) {
             return None;
@@ -85,8 +85,10 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
         doubles.extend(others.iter().map(|other| other.at));
         let groups = groups_of(members);
         if groups.len() > 1 {
-            if let Step::CreateResource(request) = &mut plan.steps[first.at].step {
-                request.target = Target::Clone { id: None, meta: Vec::new() };
+            if let Step::Action { action: Action::ResourceCreate(request), .. } =
+                &mut plan.steps[first.at].step
+            {
+                (request.group, request.clone) = (None, Some(NewClone::default()));
             }
             let id = &first.id;
             let text = format!(
@@ -133,10 +135,10 @@ fn tie_groups(shared: &[(String, BTreeSet<String>)], plan: &mut Plan) {
     let mut emptied = BTreeSet::new();
     for (clone, group) in shared.iter().flat_map(|(c, groups)| groups.iter().map(move |g| (c, g))) {
         if plan.has_members(group) {
-            plan.push(Constraint::together((None, group), (None, clone)));
+            plan.push(constraint::together((None, group), (None, clone)));
             // The order is optional, because a restart of the clone on another node must not stop
             // this group.
-            plan.push(Constraint::order(
+            plan.push(constraint::order(
                 ["start", clone],
                 ["start", group],
                 &[("kind", "Optional")],

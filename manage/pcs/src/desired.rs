@@ -230,6 +230,11 @@ fn merged_nodes(
     Ok(merged)
 }
 
+/// Returns `true` if the text is meant to be JSON rather than XML.
+pub fn is_json(text: &str) -> bool {
+    text.trim_start().starts_with(['{', '['])
+}
+
 /// Converts an element to JSON without loss. [`from_json`] is the inverse.
 ///
 /// An element is an object with a single key, the element's name. The value holds the attributes

@@ -28,6 +28,17 @@ pub enum Message {
     #[error("Cluster CIB has been upgraded to latest version")]
     ClusterCibUpgraded,
 
+    #[error("missing key in '{text}' option")]
+    TargetAttributeMissing { text: String },
+    #[error("missing value of '{text}' option")]
+    TargetValueMissing { text: String },
+    #[error("'{kind}' is not an allowed type for '{text}', use attrib, node, regexp")]
+    InvalidTargetKind { kind: String, text: String },
+    #[error("'{id}' is a fence device, which this action does not accept")]
+    NotForFenceDevice { id: String },
+    #[error("a fencing level can only contain fence devices")]
+    LevelNeedsFenceDevices,
+
     // --- ids and names ---
     #[error("{what} cannot be empty")]
     EmptyId { what: String },

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::io::Write as _;
 use std::rc::Rc;
 
-use admin::action::Action;
+use action::Action;
 use admin::progress::{InterruptGuard, TemporaryChange};
 use admin::status::{ClusterStatus, StatusRequest};
 use admin::{Host, Observer, Progress, Session, Source};

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use admin::action::Options;
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Failure, Result};
+
+/// The options of a form, sorted by name.
+pub(crate) type Options = std::collections::BTreeMap<String, String>;
 
 /// An ordered list of names and values. A name can occur several times.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -42,13 +42,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             context.supports(&["-f", "--request-timeout"])?;
             crate::status::cluster_status(context)
         }
-        "standby" | "unstandby" => {
-            context.deprecated(&format!(
-                "'pcs cluster {command}' is now 'pcs node {command}'; the old spelling still works"
-            ));
-            let value = if command == "standby" { "on" } else { "" };
-            crate::node::switch(context, rest, "standby", value)
-        }
         _ => Err(Failure::Usage { area: AREA, command: "" }),
     }
 }
@@ -131,23 +124,13 @@ fn read(file: &str) -> Cli<Element> {
     })
 }
 
-/// Returns the timeout from `--wait`, or `None` if the option is absent. Rejects `--wait` together
-/// with `-f`.
-pub(super) fn wait(context: &mut Context) -> Cli<Option<std::time::Duration>> {
-    let wait = context.wait_quietly()?;
-    if wait.is_some() && context.has("-f") {
-        return fail("Cannot use '-f' together with '--wait'");
-    }
-    Ok(wait)
-}
-
 fn push(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--config", "--wait", "-f"])?;
     let typed = options(words, "cib-push");
     if matches!(typed, Ok((_, Some(_), Some(_)))) {
         return Err(Failure::Usage { area: AREA, command: "cib-push" });
     }
-    let wait = wait(context)?;
+    let wait = context.wait_on_cluster()?;
     let (file, scope, against) = typed?;
     let Some(file) = file else {
         return Err(Failure::Usage { area: AREA, command: "cib-push" });

@@ -1,17 +1,14 @@
-//! The `pcs cluster` commands for corosync.conf: `config`, `corosync`, `sync`, `reload`, `rename`
-//! and `authkey`.
+//! The `pcs cluster` commands for corosync.conf: `config show`, `corosync` and `authkey`.
 
-use admin::hosts::{Fields, new_key, new_uuid};
+use admin::hosts::{Fields, new_key};
 use corosync_conf::Document;
-use pcs::cluster::config::{self, ConfigUpdate, ConfigView};
+use pcs::cluster::config::{self, ConfigView};
 use pcs::cluster::protocol::Request;
-use pcs::{Outcome, Report};
 use serde_json::{Map, Value as Json};
 
 use crate::context::{Cli, Context, Failure, fail};
-use crate::hosts::{self, progress};
+use crate::hosts;
 use crate::json;
-use crate::words::{Sections, sorted_pairs as pairs};
 
 fn usage<T>(command: &'static str) -> Cli<T> {
     Err(Failure::Usage { area: "cluster", command })
@@ -25,27 +22,9 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     match words[..] {
         [] | ["show"] => show(context),
-        ["update", ..] => {
-            let rest: Vec<String> = words[1..].iter().map(|&word| word.to_owned()).collect();
-            update(context, &rest)
-        }
         ["show", ..] => {
             context.supports(&SHOW_OPTIONS)?;
             usage("config")
-        }
-        ["uuid", "generate", ..] => {
-            context.supports(&[
-                "--corosync_conf",
-                "--force",
-                "--plan",
-                "--request-timeout",
-                "--skip-offline",
-            ])?;
-            if words.len() > 2 {
-                return usage("config uuid generate");
-            }
-            let (uuid, force) = (new_uuid()?, context.force());
-            change(context, |document, reports| config::set_uuid(document, &uuid, force, reports))
         }
         ["uuid", ..] => usage("config uuid"),
         _ => usage("config "),
@@ -56,15 +35,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 pub(crate) fn document(context: &Context) -> Cli<Document> {
     let conf = hosts::local_conf(context)?;
     Ok(conf.document)
-}
-
-/// Edits corosync.conf on all nodes and reloads it. With `--corosync_conf`, edits only that file.
-pub(crate) fn change(
-    context: &mut Context,
-    edit: impl FnOnce(&mut Document, &mut Vec<Report>) -> Outcome<()>,
-) -> Cli {
-    let offline = hosts::offline(context);
-    context.call(|session| session.change_corosync_conf(offline, edit)).map(drop)
 }
 
 fn show(context: &mut Context) -> Cli {
@@ -199,22 +169,6 @@ fn command(view: &ConfigView) -> String {
     lines.join(" \\\n") + &additions
 }
 
-fn update(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--corosync_conf", "--plan", "--request-timeout", "--skip-offline"])?;
-    let sections = Sections::split(words, &["transport", "compression", "crypto", "totem"]);
-    if !sections.first.is_empty() {
-        return usage("config update");
-    }
-    let typed = |section| pairs(&sections.flat(section));
-    let update = ConfigUpdate {
-        transport: typed("transport")?,
-        compression: typed("compression")?,
-        crypto: typed("crypto")?,
-        totem: typed("totem")?,
-    };
-    change(context, |document, reports| config::update(document, &update, reports))
-}
-
 /// Runs `pcs cluster corosync [NODE]`, which prints a node's corosync.conf.
 pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
@@ -236,37 +190,6 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
     };
     context.print(text.trim_end());
     Ok(())
-}
-
-/// Runs `pcs cluster sync [corosync]`, which copies this host's corosync.conf to all nodes.
-pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
-    if words.first().is_some_and(|word| word != "corosync") {
-        return usage("sync");
-    }
-    context.supports(&["--request-timeout", "--skip-offline"])?;
-    if words.len() > 1 {
-        return usage("sync");
-    }
-    let offline = hosts::offline(context);
-    context.call(|session| session.distribute_corosync_conf(offline)).map(drop)
-}
-
-/// Runs `pcs cluster reload corosync`.
-pub(crate) fn reload(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--request-timeout"])?;
-    if words != ["corosync"] {
-        return usage("reload");
-    }
-    progress(&context.call(|session| session.reload_corosync_conf())?);
-    Ok(())
-}
-
-/// Runs `pcs cluster rename NAME`.
-pub(crate) fn rename(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--force", "--plan", "--request-timeout", "--skip-offline"])?;
-    let [name] = words else { return usage("rename") };
-    let (force, offline) = (context.force(), hosts::offline(context));
-    context.call(|session| session.rename_cluster(name, force, offline)).map(drop)
 }
 
 /// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes.

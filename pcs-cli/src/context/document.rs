@@ -1,5 +1,6 @@
 //! Lets commands call the `admin` library, and prints the errors that it returns.
 
+use action::syntax::ParseError;
 use admin::hosts::{AuthError, AuthFailure};
 use admin::plan::Teardown;
 use admin::status::{ClusterState, StatusRequest};
@@ -52,20 +53,21 @@ impl Context {
     }
 
     fn rejection(&self, reports: &[Report], cause: &Failed) -> Failure {
-        reports.iter().for_each(|report| print_error(&report.text()));
-        match cause {
-            Failed::Reported => {
-                print_error("Error: Errors have occurred, therefore pcs is unable to continue");
-            }
-            Failed::ReportedWithoutSummary => {}
-            Failed::Because(report) => {
-                print_error(&report.text());
-                self.hint(&report.message);
-            }
+        let failure = Failure::of_rejection(reports, cause);
+        if let Failed::Because(report) = cause {
+            self.hint(&report.message);
         }
         let errors = reports.iter().filter(|report| report.severity == Severity::Error);
         errors.for_each(|report| self.hint(&report.message));
-        Failure::Reported
+        failure
+    }
+
+    /// Converts the error of a parser to a `Failure`, and prints its reports and hints.
+    pub(crate) fn parse_failure(&self, error: ParseError) -> Failure {
+        match error {
+            ParseError::Rejected(reports, cause) => self.rejection(&reports, &cause),
+            other => other.into(),
+        }
     }
 
     fn hint(&self, message: &Message) {
@@ -134,27 +136,6 @@ impl Context {
     /// Commits the difference between two CIBs.
     pub(crate) fn push(&mut self, before: &Element, after: &Element) -> Cli {
         self.call(|session| session.commit(before, after))
-    }
-
-    /// Runs an edit on the configuration, and commits the result.
-    pub(crate) fn change<T>(
-        &mut self,
-        edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<T> {
-        // Read the configuration first, so that the session edits a cached copy that is never
-        // freed. That saves time on a large CIB.
-        self.configuration()?;
-        self.call(|session| session.change(edit))
-    }
-
-    /// Runs an edit on a copy of the CIB, and returns the CIB before and after it.
-    pub(crate) fn attempt<T>(
-        &mut self,
-        edit: impl FnOnce(&mut Environment<'_>) -> pcs::Outcome<T>,
-    ) -> Cli<((Element, Element), T)> {
-        let before = self.cib()?;
-        let (after, value) = self.call(|session| session.evaluate(before.clone(), edit))?;
-        Ok(((before, after), value))
     }
 
     /// Runs a query on the configuration.

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use admin::DEFAULT_WAIT_TIMEOUT;
-use admin::resource::Location;
 
 use super::{Cli, Context, fail};
 
@@ -14,6 +13,11 @@ impl Context {
         if self.has("--wait") {
             self.deprecated("Using '--wait' is deprecated. Instead, use the 'pcs status wait' command to wait for the cluster to settle into stable state. Use the 'pcs status query resource' commands to verify that the resource is in the expected state after the wait.");
         }
+        self.wait_on_cluster()
+    }
+
+    /// Parses `--wait`, and refuses it together with `-f`.
+    pub(crate) fn wait_on_cluster(&self) -> Cli<Option<Duration>> {
         let timeout = self.wait_quietly()?;
         if timeout.is_some() && self.has("-f") {
             return fail("Cannot use '-f' together with '--wait'");
@@ -32,45 +36,9 @@ impl Context {
         }
     }
 
-    /// Returns the timeout of a command that always waits.
-    pub(crate) fn wait_timeout(&self) -> Cli<Duration> {
-        Ok(self.wait_quietly()?.unwrap_or(DEFAULT_WAIT_TIMEOUT))
-    }
-
     /// Waits until the cluster is idle, unless `timeout` is `None`.
     pub(crate) fn wait_until_done(&mut self, timeout: Option<Duration>) -> Cli {
         timeout.map_or(Ok(()), |timeout| self.call(|session| session.wait(timeout)))
-    }
-
-    /// Waits unless `timeout` is `None`, and then prints where a resource is active.
-    pub(crate) fn wait_and_locate(&mut self, timeout: Option<Duration>, id: &str) -> Cli {
-        self.wait_until_done(timeout)?;
-        if timeout.is_some() && !self.is_plan() {
-            let cib = self.cib()?;
-            if pcs::resource::find(&cib, id).is_some() {
-                self.progress(&Location::of(&cib, id).to_string());
-            }
-        }
-        Ok(())
-    }
-
-    /// Prints where a resource is active, and fails if that contradicts `is_active`.
-    pub(crate) fn expect_active(&mut self, id: &str, is_active: bool) -> Cli {
-        if self.is_plan() {
-            return Ok(());
-        }
-        // Skip the check if `id` names a tag, which has no location.
-        let Some(location) = self.call(|session| session.locate(id))? else { return Ok(()) };
-        if location.active.is_empty() == is_active {
-            return fail(location.to_string());
-        }
-        self.progress(&location.to_string());
-        Ok(())
-    }
-
-    /// Stops resources before they are deleted, unless the command is forced.
-    pub(crate) fn stop_before_delete(&mut self, ids: &[String]) -> Cli {
-        if self.force() { Ok(()) } else { self.call(|session| session.stop_for_deletion(ids)) }
     }
 }
 

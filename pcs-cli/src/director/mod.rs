@@ -1,9 +1,7 @@
 //! `pcs director`: manages directors, which are load balancer resources.
 
-mod servers;
 mod status;
 
-use admin::director::DirectorRequest;
 use director::core::{NAMES, split};
 use pcs::director::{self as library, Director};
 
@@ -21,23 +19,13 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         words.split_first().map_or(("status", words), |(word, rest)| (word.as_str(), rest));
     match command {
         "status" => status::run(context, rest),
-        "create" => create(context, rest),
-        "server" => servers::run(context, rest),
-        "drain" => servers::drain(context, rest, true),
-        "enable" => servers::drain(context, rest, false),
+        "server" => match rest.first() {
+            Some(word) => unknown_command("director server", word, &["add", "delete", "remove"]),
+            None => Err(Failure::Usage { area: "director", command: "server" }),
+        },
         "config" => config(context, rest),
-        "delete" | "remove" => {
-            context.supports(&["-f", "--force"])?;
-            let [id] = rest else { return Err(usage("delete")) };
-            let force = context.force();
-            context.call(|session| session.delete_director(id, force))
-        }
         _ => unknown_command("director", command, &COMMANDS),
     }
-}
-
-fn usage(command: &'static str) -> Failure {
-    Failure::Usage { area: "director", command }
 }
 
 /// Returns the error for an unknown subcommand. The message lists the valid subcommands.
@@ -49,25 +37,6 @@ fn unknown_command(area: &str, word: &str, commands: &[&str]) -> Cli {
 
 fn find(cib: &cib::Element, id: &str) -> Cli<Director> {
     admin::director::find(cib, id).or_else(|error| fail(error.to_string()))
-}
-
-fn create(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["-f", "--force", "--wait"])?;
-    let wait = context.wait_quietly()?;
-    let Some((id, words)) = words.split_first().filter(|(_, words)| !words.is_empty()) else {
-        return Err(usage("create"));
-    };
-    let mut request =
-        DirectorRequest { id: id.clone(), force: context.force(), ..Default::default() };
-    for word in words {
-        match word.split_once('=') {
-            None => request.addresses.push(word.clone()),
-            Some(("server", server)) => request.servers.push(server.to_owned()),
-            Some((name, value)) => request.options.push((name.to_owned(), value.to_owned())),
-        }
-    }
-    context.call(|session| session.create_director(&request))?;
-    context.wait_until_done(wait)
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {

@@ -1,6 +1,5 @@
-//! `pcs resource restart` and `pcs resource debug-*`.
+//! `pcs resource debug-*`.
 
-use admin::resource::{RestartRequest, RestartScope, RestartTimeout};
 use cib::Element;
 use pcs::resource;
 
@@ -9,38 +8,8 @@ use status::effective;
 
 use crate::context::{Cli, Context, Failure, fail};
 
-/// Runs `restart` or a `debug-*` command.
-pub(crate) fn run(context: &mut Context, command: &str, words: &[String]) -> Cli {
-    match command {
-        "restart" => restart(context, words),
-        _ => debug(context, command, words),
-    }
-}
-
-/// Stops and starts a resource, and waits for both. A clone or bundle can be restarted on a single
-/// node.
-fn restart(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--wait", "--plan"])?;
-    let (given, node) = match words {
-        [] => return fail("You must specify a resource to restart"),
-        [id] => (id, None),
-        [id, node] => (id, Some(node)),
-        _ => return Err(Failure::Usage { area: "resource", command: "restart" }),
-    };
-    let timeout = RestartTimeout::PerStep(context.wait_timeout()?);
-    let request = RestartRequest {
-        resource: given.clone(),
-        node: node.cloned(),
-        scope: RestartScope::Outermost,
-        timeout,
-    };
-    let id = context.call(|session| session.restart_resource(&request))?;
-    context.progress(&format!("{id} successfully restarted"));
-    Ok(())
-}
-
 /// Runs an agent action on this host, bypassing the cluster.
-fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
+pub(super) fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     context.supports(&["--full", "--force", "-f"])?;
     if context.is_plan() {
         return fail("what an agent does by hand can't be planned");

@@ -1,13 +1,12 @@
 //! `pcs resource relocate`: moves resources to the nodes that they would prefer without stickiness.
 
-use cib::Element;
 use pcs::resource::relocate::{self, Preference};
 
-use crate::context::{Cli, Context, Failure, fail};
+use crate::context::{Cli, Context, Failure};
 use crate::json;
 use admin::plan::DryRun;
 
-/// Runs `pcs resource relocate show | dry-run | run | clear`.
+/// Runs `pcs resource relocate show | dry-run`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (command, rest) =
         words.split_first().map_or(("", words), |(word, rest)| (word.as_str(), rest));
@@ -25,15 +24,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
             if !context.is_plan() {
                 context.session.replace_dry_run(Some(DryRun::default()));
             }
-            move_all(context, resources)
-        }
-        ("run", resources) => {
-            context.supports(&["--plan", "--wait"])?;
-            move_all(context, resources)
-        }
-        ("clear", _) => {
-            context.supports(&["-f"])?;
-            if rest.is_empty() { change(context, relocate::clear) } else { usage("relocate clear") }
+            let relocate = action::ResourceRelocate { resources: resources.to_vec() }.into();
+            context.call(|session| session.perform(&relocate, &Default::default())).map(drop)
         }
         _ => usage("relocate"),
     }
@@ -43,35 +35,9 @@ fn usage(command: &'static str) -> Cli {
     Err(Failure::Usage { area: "resource", command })
 }
 
-fn change(context: &mut Context, edit: impl FnOnce(&mut Element)) -> Cli {
-    context.change(|env| {
-        edit(&mut env.cib);
-        Ok(())
-    })
-}
-
-fn refuse_missing(context: &mut Context, resources: &[String]) -> Cli {
-    let cib = context.configuration()?;
-    let missing: Vec<&String> =
-        resources.iter().filter(|id| pcs::resource::find(&cib, id).is_none()).collect();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    let near: Vec<String> = missing.iter().filter_map(|id| pcs::resource::near(&cib, id)).collect();
-    context.hint_text(&near);
-    let texts: Vec<String> =
-        missing.iter().map(|id| format!("unable to find a resource/clone/group: {id}")).collect();
-    fail(texts.join("\nError: "))
-}
-
-fn preferences(context: &mut Context, resources: &[String]) -> Cli<Vec<Preference>> {
-    refuse_missing(context, resources)?;
-    context.call(|session| session.preferences(resources))
-}
-
 fn show(context: &mut Context) -> Cli {
     let format = context.output_format(&["json", "text"])?;
-    let all = preferences(context, &[])?;
+    let all = context.call(|session| session.preferences(&[]))?;
     if format == "json" {
         context.print(&json::pretty(&serde_json::json!({ "resources": all })));
         return Ok(());
@@ -103,7 +69,7 @@ fn line(preference: &Preference) -> String {
 
 /// Prints the constraints that a relocation would create and remove, for `dry-run` with `-f`.
 fn print_moves(context: &mut Context, resources: &[String]) -> Cli {
-    let wanted = preferences(context, resources)?;
+    let wanted = context.call(|session| session.preferences(resources))?;
     let moving: Vec<Preference> = wanted.into_iter().filter(Preference::needs_move).collect();
     if moving.is_empty() {
         return Ok(());
@@ -117,16 +83,6 @@ fn print_moves(context: &mut Context, resources: &[String]) -> Cli {
     context.progress("\nWaiting for resources to move...\n");
     for preference in &moving {
         context.progress(&format!("Removing constraint {}", relocate::constraint_id(preference)));
-    }
-    Ok(())
-}
-
-/// Moves resources to their preferred nodes with temporary constraints.
-fn move_all(context: &mut Context, resources: &[String]) -> Cli {
-    let timeout = context.wait_timeout()?;
-    refuse_missing(context, resources)?;
-    if context.call(|session| session.relocate(resources, timeout))?.is_empty() {
-        context.progress("Nothing to relocate: every resource is on its optimal node");
     }
     Ok(())
 }

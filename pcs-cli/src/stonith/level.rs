@@ -1,12 +1,10 @@
 //! `pcs stonith level`.
 
-use pcs::stonith::level::{self, Levels, Selection, Target};
+use pcs::stonith::level::{self, Levels};
 
-use crate::context::{Cli, Context, Failure, fail};
+use crate::context::{Cli, Context, Failure};
 use crate::json;
-use crate::resource::kind::require_kind;
 use crate::text::{quote, word};
-use crate::words::{self, Sections};
 
 const AREA: &str = "stonith";
 
@@ -15,10 +13,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let (command, rest) =
         words.split_first().map_or(("config", words), |(word, rest)| (word.as_str(), rest));
     match command {
-        "add" => add(context, rest),
-        "delete" => remove(context, rest, "level delete"),
-        "remove" => remove(context, rest, "level remove"),
-        "clear" => clear(context, rest),
         "verify" => {
             context.supports(&["-f"])?;
             if !rest.is_empty() {
@@ -29,77 +23,6 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "config" => config(context, rest),
         _ => Err(Failure::Usage { area: AREA, command: "level " }),
     }
-}
-
-fn target(text: &str) -> Cli<Target> {
-    admin::syntax::level_target(text).or_else(|error| fail(error.to_string()))
-}
-
-fn add(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["--force", "-f"])?;
-    let [index, on, rest @ ..] = words else {
-        return Err(Failure::Usage { area: AREA, command: "level add" });
-    };
-    if rest.is_empty() {
-        return Err(Failure::Usage { area: AREA, command: "level add" });
-    }
-    let (options, devices): (Vec<String>, Vec<String>) =
-        rest.iter().cloned().partition(|word| word.contains('='));
-    let options = words::pairs(&options)?;
-    words::reject_unknown(&options, &["id"])?;
-    let id = options.first().map(|(_, id)| id.as_str());
-    let target = target(on)?;
-    require_kind(context, &devices, true, "")?;
-    let force = context.force();
-    context.change(|env| level::add(env, index, &target, &devices, id, force))
-}
-
-/// Parses `target TARGET` and `stonith DEVICE…` in any order. Returns `None` if the arguments start
-/// with anything else.
-fn selection(words: &[String]) -> Cli<Option<(Option<Target>, Vec<String>)>> {
-    let groups = Sections::split(words, &["target", "stonith"]);
-    if !groups.first.is_empty() {
-        return Ok(None);
-    }
-    if groups.flat("target").len() > 1 {
-        return fail("At most one target can be specified");
-    }
-    let bare = |keyword: &&str| groups.has(keyword) && groups.flat(keyword).is_empty();
-    let bare: Vec<String> = ["target", "stonith"]
-        .into_iter()
-        .filter(bare)
-        .map(|keyword| format!("'{keyword}'"))
-        .collect();
-    if !bare.is_empty() {
-        return fail(format!("Missing value after {}", bare.join(" and ")));
-    }
-    let target = groups.flat("target").first().map(|on| target(on)).transpose()?;
-    Ok(Some((target, groups.flat("stonith"))))
-}
-
-fn remove(context: &mut Context, words: &[String], command: &'static str) -> Cli {
-    context.supports(&["-f"])?;
-    let usage = || Failure::Usage { area: AREA, command };
-    let (index, rest) = words.split_first().ok_or_else(usage)?;
-    let (target, devices) = selection(rest)?.ok_or_else(usage)?;
-    context.change(|env| {
-        let selection =
-            Selection { index: Some(index), target: target.as_ref(), devices: &devices };
-        level::remove(env, &selection, false)
-    })
-}
-
-fn clear(context: &mut Context, words: &[String]) -> Cli {
-    context.supports(&["-f"])?;
-    let (target, devices) =
-        selection(words)?.ok_or(Failure::Usage { area: AREA, command: "level clear" })?;
-    if target.is_some() && !devices.is_empty() {
-        return fail("Only one of 'target' and 'stonith' can be used");
-    }
-    context.change(|env| {
-        let selection = Selection { index: None, target: target.as_ref(), devices: &devices };
-        level::remove(env, &selection, words.is_empty())
-    })
 }
 
 fn config(context: &mut Context, words: &[String]) -> Cli {

@@ -1,6 +1,5 @@
 //! `pcs stonith`.
 
-mod disks;
 mod fencing;
 pub(crate) mod level;
 mod sbd;
@@ -21,14 +20,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     match command {
         "list" => list(context, rest),
         "describe" => resource::describe(context, rest, true),
-        "create" => resource::create::stonith(context, rest),
         "config" => resource::config(context, rest, true),
-        "delete" | "remove" => resource::delete_resources(context, rest, true),
-        "enable" => resource::enable_resources(context, rest, true),
-        "disable" => resource::disable_resources(context, rest, true),
-        "update" => resource::update_resource(context, rest, true),
-        "meta" => resource::meta(context, rest, true),
-        "op" => resource::run_operation(context, rest, true),
+        "op" => resource::run_operation(context, rest, AREA),
         "level" => level::run(context, rest),
         "status" => crate::status::resources(context, rest, true),
         "show" => {
@@ -46,14 +39,9 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
                 command: if rest.is_empty() { "sbd" } else { "sbd " },
             })
         }
-        "fence" => fencing::fence(context, rest),
-        "confirm" => fencing::confirm(context, rest),
         "history" => fencing::history(context, rest),
         "sbd" => sbd::run(context, rest),
-        "update-scsi-devices" => disks::update(context, rest),
         "failcount" => crate::resource::failures::failcount(context, rest),
-        "cleanup" => crate::resource::failures::cleanup(context, rest, false),
-        "refresh" => crate::resource::failures::cleanup(context, rest, true),
         "defaults" => crate::defaults::resources(context, rest),
         _ => Err(Failure::Usage { area: AREA, command: "" }),
     }

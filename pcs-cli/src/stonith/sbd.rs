@@ -1,5 +1,6 @@
 //! `pcs stonith sbd`: the shared disks and the watchdogs of this host.
 
+use action::syntax::words;
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
@@ -8,7 +9,7 @@ use sbd::layout::{Message, TimeoutOptions, Timeouts};
 
 use super::sbd_service;
 use crate::context::{Cli, Context, Failure, fail};
-use crate::{hosts, words};
+use crate::hosts;
 
 /// The names of the timeouts in an SBD disk header.
 const TIMEOUTS: [&str; 4] =
@@ -34,8 +35,6 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
         }
         ["watchdog", "test"] => test_watchdog(context, None),
         ["watchdog", "test", path] => test_watchdog(context, Some(path)),
-        ["enable", ..] => sbd_service::enable(context, rest),
-        ["disable", ..] => sbd_service::disable(context, rest),
         ["status", ..] => sbd_service::status(context, rest),
         ["config", ..] => sbd_service::show_config(context, rest),
         ["device"] => Err(Failure::Usage { area: "stonith", command: "sbd device" }),

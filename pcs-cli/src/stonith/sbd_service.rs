@@ -1,67 +1,17 @@
-//! `pcs stonith sbd enable|disable|status|config`: the sbd daemons of all nodes.
+//! `pcs stonith sbd status|config`: the sbd daemons of all nodes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use admin::hosts::{EnableSbdRequest, Fields};
+use admin::hosts::Fields;
 use pcs::cluster::protocol::Request;
-use pcs::cluster::sbd_settings::{SbdRequest, SbdState, is_common, lines};
+use pcs::cluster::sbd_settings::{SbdState, is_common, lines};
 
 use crate::context::{Cli, Context, Failure, fail};
-use crate::{hosts, words};
+use crate::hosts;
 
 /// The placeholder for a value that could not be read.
 const UNKNOWN: &str = "<unknown>";
-
-/// Parses `watchdog=PATH[@NODE]`, `device=PATH[@NODE]` and SBD options.
-fn sbd_request(all: &[String]) -> Cli<SbdRequest> {
-    let mut sbd_request = SbdRequest::default();
-    let mut options = Vec::new();
-    for word in all {
-        let (name, value) = word.split_once('=').unwrap_or((word, ""));
-        if !matches!(name, "watchdog" | "device") || !word.contains('=') {
-            options.push(word.clone());
-            continue;
-        }
-        let (path, node) =
-            value.split_once('@').map_or((value, None), |(path, node)| (path, Some(node)));
-        if name == "device" {
-            sbd_request.disks.entry(node).push(path.to_owned());
-        } else if sbd_request.watchdogs.entry(node).replace(path.to_owned()).is_some() {
-            let of_whom = node.map_or_else(|| ".".to_owned(), |node| format!(" for node '{node}'"));
-            return fail(format!("Multiple watchdog definitions{of_whom}"));
-        }
-    }
-    sbd_request.options = words::pairs(&options)?;
-    Ok(sbd_request)
-}
-
-/// Enables SBD on all nodes. The change takes effect when the cluster next starts.
-pub(super) fn enable(context: &mut Context, all: &[String]) -> Cli {
-    context.supports(&[
-        "--force",
-        "--no-watchdog-validation",
-        "--request-timeout",
-        "--skip-offline",
-    ])?;
-    let request = EnableSbdRequest {
-        settings: sbd_request(all)?,
-        force: context.force(),
-        skips_watchdog_check: context.has("--no-watchdog-validation"),
-        offline: hosts::offline(context),
-    };
-    context.call(|session| session.enable_sbd(&request))
-}
-
-/// Disables SBD on all nodes. The change takes effect when the cluster next starts.
-pub(super) fn disable(context: &mut Context, all: &[String]) -> Cli {
-    context.supports(&["--request-timeout", "--skip-offline"])?;
-    if !all.is_empty() {
-        return Err(Failure::Usage { area: "stonith", command: "sbd disable" });
-    }
-    let offline = hosts::offline(context);
-    context.call(|session| session.disable_sbd(offline))
-}
 
 /// Sends a request to all nodes and returns the responses by node name. A failed request yields
 /// `None` and a warning.

@@ -41,9 +41,13 @@ pub(crate) const AREAS: [(&str, &str); 25] = [
     ("help", "Show this, or the usage of an area or a command"),
 ];
 
-/// Returns all commands in the order of the help.
-pub(crate) fn commands() -> impl Iterator<Item = &'static Row> {
-    document::COMMANDS.iter().chain(hosts::COMMANDS)
+/// Returns all commands in the order of the help: in each area, first those that describe actions.
+pub(crate) fn commands() -> impl Iterator<Item = Row> {
+    let listed = action::syntax::commands().filter(|command| !command.summary.is_empty());
+    let of_actions = listed.flat_map(|command| {
+        command.names().map(move |name| (command.area, name, command.synopsis, command.summary))
+    });
+    of_actions.chain(document::COMMANDS.iter().chain(hosts::COMMANDS).copied())
 }
 
 /// The options that every command accepts.
@@ -87,14 +91,14 @@ pub(crate) fn main() -> String {
 
 fn rows(area: &str, command: &str) -> String {
     let is_below = |row: &Row, group: &str| row.1.starts_with(&format!("{group} "));
-    let is_it = |row: &&Row| {
+    let is_it = |row: &Row| {
         row.0 == area && (command.is_empty() || row.1 == command || is_below(row, command))
     };
     // Omit an entry that only summarizes its subcommands, such as `resource group`, because they
     // are listed individually.
     let is_group_summary = |row: &Row| {
         row.2.starts_with(|c: char| c.is_ascii_lowercase())
-            && commands().any(|other| other.0 == area && is_below(other, row.1))
+            && commands().any(|other| other.0 == area && is_below(&other, row.1))
     };
     let mut described: Vec<(usize, String)> = Vec::new();
     let mut last = "";
@@ -102,7 +106,7 @@ fn rows(area: &str, command: &str) -> String {
     for row in commands().filter(is_it).filter(|row| !is_group_summary(row)) {
         nth = if row.1 == last && !described.is_empty() { nth + 1 } else { 0 };
         last = row.1;
-        let (place, synopsis) = synopsis(row, nth);
+        let (place, synopsis) = synopsis(&row, nth);
         described.push((place, format!("    {synopsis}\n        {}\n", row.3)));
     }
     described.sort_by_key(|(place, _)| *place);
@@ -230,7 +234,7 @@ pub(crate) fn suggest(words: &[String]) -> Option<String> {
     }
     let mut known: Vec<&str> = Vec::new();
     for word in rest {
-        let is_command = |row: &Row| row.0 == area && row.1 == known.join(" ");
+        let is_command = |row: Row| row.0 == area && row.1 == known.join(" ");
         if !known.is_empty() && commands().any(is_command) {
             // The words so far form a valid command, so the rest are its arguments and there is
             // nothing to correct.
@@ -324,7 +328,7 @@ mod tests {
     #[test]
     fn every_command_belongs_to_an_area() {
         for (area, command, ..) in commands() {
-            assert!(AREAS.iter().any(|(name, _)| name == area), "{area} {command}");
+            assert!(AREAS.iter().any(|(name, _)| *name == area), "{area} {command}");
         }
     }
 

@@ -17,8 +17,6 @@ pub(super) enum Culprit {
     Valued { value: String, usual_field: &'static str },
     /// The option whose value or name this text of an agent quotes.
     QuotedOption(String),
-    /// The field or option whose value or name this text quotes.
-    Quoted(String),
     /// The field that holds this virtual address of a load balancer, or else the same real server.
     VirtualAddress(String),
 }
@@ -48,7 +46,6 @@ impl Culprit {
                 .filter(|one| one.text == *value)
                 .min_by_key(|one| (one.field != *usual_field, one.is_option)),
             Self::QuotedOption(text) => quoted(text, all().filter(|one| one.is_option)),
-            Self::Quoted(text) => quoted(text, all().filter(|one| one.field != "director")),
             Self::VirtualAddress(address) => all()
                 .filter(|one| one.text.contains(address))
                 .min_by_key(|one| !["addresses", "virtual"].contains(&one.field.as_str())),
@@ -67,11 +64,8 @@ fn quoted<'a>(text: &str, values: impl Iterator<Item = &'a Value> + Clone) -> Op
     let by_value = values.clone().filter_map(|one| Some((quotation(one)?, one)));
     let lowercase = text.to_lowercase();
     by_value.max_by_key(|(length, _)| *length).map(|(_, one)| one).or_else(|| {
-        let is_named = |one: &&Value| {
-            let name = one.field.to_lowercase();
-            has_word(&lowercase, &name) || (name == "servers" && has_word(&lowercase, "server"))
-        };
-        values.filter(is_named).max_by_key(|one| (one.is_option, one.field.len()))
+        let is_named = |one: &&Value| has_word(&lowercase, &one.field.to_lowercase());
+        values.filter(is_named).max_by_key(|one| one.field.len())
     })
 }
 
@@ -136,7 +130,12 @@ pub(super) fn of_message(message: &Message) -> Vec<Culprit> {
             Culprit::named("node")
         }
         Message::PromotableNeeded { .. } => Culprit::named("promoted"),
-        Message::StonithResourcesMissing { .. } => Culprit::named("devices"),
+        Message::StonithResourcesMissing { .. } | Message::LevelNeedsFenceDevices => {
+            Culprit::named("devices")
+        }
+        Message::TargetAttributeMissing { .. }
+        | Message::TargetValueMissing { .. }
+        | Message::InvalidTargetKind { .. } => Culprit::named("target"),
         Message::AgentValidation { output, .. } => Culprit::QuotedOption(output.join("\n")),
         Message::InvalidId { id, .. }
         | Message::IdAlreadyExists { id }
@@ -155,6 +154,7 @@ pub(super) fn of_message(message: &Message) -> Vec<Culprit> {
         | Message::ConstrainTheWhole { id, .. }
         | Message::AlreadyClone { id }
         | Message::NotAClone { id }
+        | Message::NotForFenceDevice { id }
         | Message::ResourceNotInGroup { resource: id, .. } => Culprit::valued("resource", id),
         Message::GroupAlreadyHas { resources, .. }
         | Message::GroupDuplicates { resources }

@@ -6,13 +6,14 @@ use pcs::{Failed, Message, Report, Severity};
 
 use super::culprits::{self, Culprit};
 use super::error::{ActionError, FieldError};
-use super::kinds::Action;
 use super::values::{self, Value};
 use crate::Error;
+use crate::booth::BoothError;
 use crate::director::{AddressConflict, DirectorError};
 use crate::hosts::{AuthFailure, CheckFailure, HostsError};
 use crate::import::{ImportError, remarks_text};
 use crate::resource::ResourceError;
+use action::Action;
 
 /// The advice in messages that names options of `pcs`, with its replacement.
 const OPTION_ADVICE: [(&str, &str); 7] = [
@@ -47,6 +48,8 @@ impl Error {
             }
             Self::NoQuorum(_)
             | Self::Unsafe(_)
+            | Self::NotRenamed { .. }
+            | Self::Booth(BoothError::TicketHeld { .. })
             | Self::Resource(
                 ResourceError::StillActive { .. } | ResourceError::DeleteUnmanaged { .. },
             )
@@ -207,7 +210,10 @@ impl Error {
                 | ResourceError::CleanupUnknown { id, .. },
             ) => Culprit::valued("resource", id),
             Self::Resource(ResourceError::UnknownDevice { id }) => Culprit::valued("device", id),
-            Self::Resource(ResourceError::DeleteUnknown { ids, .. }) => {
+            Self::Resource(
+                ResourceError::DeleteUnknown { ids, .. }
+                | ResourceError::RelocateUnknown { ids, .. },
+            ) => {
                 return each("resource", ids);
             }
             Self::Resource(ResourceError::NotReplicated { .. }) => Culprit::named("node"),
@@ -215,7 +221,18 @@ impl Error {
                 DirectorError::UnknownOption { name } | DirectorError::RepeatedOption { name } => {
                     Culprit::named(name)
                 }
-                DirectorError::Settings { reason } => Culprit::Quoted(reason.clone()),
+                DirectorError::Settings(director::service::DirectorError::Parameters(error)) => {
+                    let field = match error.parameter() {
+                        "virtual" => "addresses",
+                        "server" => "servers",
+                        option => option,
+                    };
+                    error.entry().map_or_else(
+                        || Culprit::named(field),
+                        |entry| Culprit::valued(field, entry),
+                    )
+                }
+                DirectorError::Settings(_) => return Vec::new(),
                 DirectorError::Conflict(
                     AddressConflict::Node { ip, .. } | AddressConflict::RealServer { ip },
                 ) => Culprit::VirtualAddress(ip.to_string()),

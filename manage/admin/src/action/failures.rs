@@ -27,7 +27,7 @@ impl EarlierFailures {
         let (mut lasting, mut others) = (Vec::new(), Vec::new());
         for failed in status.failed_operations.iter().filter(|one| !self.contains(one)) {
             let FailedOperation { resource, task, node, .. } = failed;
-            let id = resource.split(':').next().unwrap_or(resource);
+            let id = model::base_id(resource);
             let is_down = || status::facts::nodes_of(status, id).is_empty();
             let is_lasting = task == "stop" || (task == "start" && is_down());
             let list = if is_lasting { &mut lasting } else { &mut others };

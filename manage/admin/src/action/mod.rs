@@ -1,14 +1,9 @@
-//! Changes as data, for callers without a command line. A change can be planned, shown as `pcs`
-//! commands, and applied.
+//! Performs actions. [`Session::perform`] takes one action. A [`Change`] is a list of them for
+//! callers without a command line: it can be planned, shown as `pcs` commands, and applied.
 //!
-//! A new action needs a class, a title, a command and an arm in the function that performs its
-//! class. An action with a danger or without a simulation also needs a sentence in `effects`.
+//! An action with a danger or without a simulation needs a sentence in `effects`.
 
 mod apply;
-mod classes;
-mod clauses;
-mod command_line;
-mod commands;
 mod culprits;
 mod edit;
 mod effects;
@@ -16,24 +11,27 @@ mod error;
 mod errors;
 mod failures;
 mod hosts;
-mod kinds;
 mod lookup;
 mod operate;
+mod perform;
 mod plan;
+mod plan_hosts;
 mod quorum;
 mod remedies;
 mod secrets;
 mod settle;
-mod titles;
 mod values;
 
 use std::rc::Rc;
 
+use action::Action;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use error::{ActionError, FieldError};
-pub use kinds::{AclPermission, Action, ImportFile, Operation, Options, ResourceSet};
+pub use perform::{Done, Modifiers};
+pub use quorum::of_missing_nodes;
+pub use remedies::of_remedy;
 
 use self::plan::Planner;
 use self::secrets::{Filter, Secrets};
@@ -64,7 +62,7 @@ pub struct ChangePlan {
 impl Change {
     /// Returns a heading, such as "Put ser2 in standby".
     pub fn title(&self) -> String {
-        titles::of_all(&self.actions)
+        action::title::of_all(&self.actions)
     }
 
     /// Returns the name that a person should type before a dangerous change is applied.

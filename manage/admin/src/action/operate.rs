@@ -1,21 +1,25 @@
 //! Performs the actions that send requests to the running cluster, or wait for it.
 
-use super::error::ActionError;
-use super::kinds::{Action, ImportFile, Options};
-use super::lookup;
-use super::settle::SETTLE_TIMEOUT;
+use std::collections::BTreeMap;
+
+use action::{Action, ClusterImport, ImportFile, ResourceCleanup, ResourceMove, ResourceRefresh};
+use pcs::remote;
+
+use super::perform::{Done, Modifiers};
+use crate::booth::TicketRequest;
 use crate::import::{ImportInput, ImportRequest};
 use crate::plan::FenceAction;
 use crate::quorum::RecoveryRequest;
 use crate::resource::{
-    CleanupRequest, DeleteRequest, Kind, MoveRequest, RestartRequest, RestartScope, RestartTimeout,
+    CleanupRequest, DeleteRequest, MoveRequest, RestartRequest, RestartScope, RestartTimeout,
 };
-use crate::{Error, Progress, Result, Session};
+use crate::{Progress, Result, Session};
 
-impl ImportFile {
-    /// Builds the input of an import from files, and from the node name for each IP address.
-    pub fn input(files: &[Self], addresses: &Options) -> Result<ImportInput> {
-        let mut input = ImportInput::default();
+impl ImportInput {
+    /// Builds the input of an import from files, and from the node name for each IP address. Files
+    /// that the texts refer to are not read.
+    pub fn of_texts(files: &[ImportFile], addresses: &BTreeMap<String, String>) -> Result<Self> {
+        let mut input = Self::default();
         input.hides_private = true;
         for file in files {
             input.add_text(&file.name, file.node.as_deref(), file.text.as_bytes())?;
@@ -25,139 +29,143 @@ impl ImportFile {
     }
 }
 
-/// Builds the request for an import. Files that the texts refer to are not read.
-pub(super) fn import_request(
-    files: &[ImportFile],
-    addresses: &Options,
-    password: Option<&String>,
-    force: bool,
-) -> Result<ImportRequest> {
-    let input = ImportFile::input(files, addresses)?;
-    let password = password.filter(|password| !password.is_empty()).cloned();
+pub(super) fn import_request(import: &ClusterImport, force: bool) -> Result<ImportRequest> {
+    let input = ImportInput::of_texts(&import.files, &import.addresses)?;
+    let password = import.password.clone().filter(|password| !password.is_empty());
     Ok(ImportRequest { input, apply: true, force, password })
 }
 
 impl Session {
     /// Performs an action of the class `Operation`, or simulates it in a dry run.
-    pub(super) fn operate(&mut self, action: &Action, force: bool) -> Result {
+    pub(super) fn operate(&mut self, action: &Action, modifiers: &Modifiers) -> Result<Done> {
+        let (force, timeout) = (modifiers.force, modifiers.step_timeout());
         match action {
-            Action::NodeFence { node, off } => {
-                self.require_cluster()?;
-                self.announce(format!("Fencing {node}"));
-                self.fence(node, if *off { FenceAction::Off } else { FenceAction::Reboot })?;
-                self.announce(format!("{node} is fenced"));
+            Action::NodeFence(fence) => {
+                self.fence(
+                    &fence.node,
+                    if fence.off { FenceAction::Off } else { FenceAction::Reboot },
+                )?;
             }
-            Action::NodeConfirmOff { node } => {
-                self.require_cluster()?;
-                self.check_absent(node)?;
-                self.confirm_off(node)?;
-                self.announce(format!("{node} counts as off"));
+            Action::NodeConfirmOff(confirm) => self.confirm_off(&confirm.node)?,
+            Action::QuorumUnblock(unblock) => {
+                self.continue_without(&unblock.nodes, RecoveryRequest::Unblock)?
             }
-            Action::QuorumUnblock { nodes } => {
-                self.continue_without(nodes, RecoveryRequest::Unblock)?
+            Action::QuorumRecover(recover) => {
+                self.continue_without(
+                    &recover.nodes,
+                    RecoveryRequest::Recover { lost: recover.nodes.clone() },
+                )?;
             }
-            Action::QuorumRecover { nodes } => {
-                self.continue_without(nodes, RecoveryRequest::Recover { lost: nodes.clone() })?;
-            }
-            Action::ClusterImport { files, addresses, password } => {
-                let outcome =
-                    self.import(&import_request(files, addresses, password.as_ref(), force)?)?;
+            Action::ClusterImport(import) => {
+                let outcome = self.import(&import_request(import, force)?)?;
                 let skipped = outcome.applied.iter().flat_map(|applied| applied.skipped_text());
                 skipped.for_each(|text| self.warn(Progress::Action(text)));
                 self.report_remarks(&outcome.plan);
             }
-            Action::ResourceDelete { resource } => {
-                let is_device = lookup::is_fence_device(&self.configuration()?, resource);
-                let kind = if is_device { Kind::FenceDevice } else { Kind::Resource };
-                self.delete_resources(&DeleteRequest { ids: vec![resource.clone()], kind, force })?;
-            }
-            Action::DirectorDelete { director } => self.delete_director(director, force)?,
-            Action::ResourceRestart { resource, node } => {
-                self.require_cluster()?;
-                let id = self.restart_resource(&RestartRequest {
-                    resource: resource.clone(),
-                    node: node.clone(),
-                    scope: RestartScope::Outermost,
-                    timeout: RestartTimeout::PerStep(SETTLE_TIMEOUT),
+            Action::RemoteAdd(add) => {
+                self.add_remote_node(&add.node, modifiers, |env, address| {
+                    add.add(env, address, force)
                 })?;
-                self.announce(format!("{id} has restarted"));
             }
-            Action::ResourceMove { resource, node, promoted, .. } => {
-                self.require_cluster()?;
-                let (resource, node, promoted) = (resource.clone(), node.clone(), *promoted);
-                let request = MoveRequest { resource, node, promoted, timeout: SETTLE_TIMEOUT };
-                let outcome = self.move_resource(&request)?;
-                if !outcome.stayed {
-                    self.warn(Progress::Action(format!(
-                        "Warning: {} does not stay where it is moved to, because another node has \
-                         a higher score. It moves again at once, with a second outage. To make it \
-                         stay, move it with the option \"Keep a constraint\".",
-                        request.resource
-                    )));
-                }
-                self.announce(format!("The {}", outcome.location));
+            Action::GuestAdd(add) => {
+                self.add_remote_node(&add.node, modifiers, |env, address| add.add(env, address))?;
             }
-            Action::ResourceCleanup { resource, node } => {
-                self.forget(resource.as_ref(), node.as_ref(), false)?
+            Action::RemoteRemove(remove) => {
+                let matching = |cib: &_| remote::matching_remotes(cib, &remove.node);
+                self.remove_remote_nodes(matching, modifiers, |env| action.edit(env, force))?;
             }
-            Action::ResourceRefresh { resource, node } => {
-                self.forget(Some(resource), node.as_ref(), true)?
+            Action::GuestRemove(remove) => {
+                let matching = |cib: &_| remote::matching_guests(cib, &remove.node);
+                self.remove_remote_nodes(matching, modifiers, |env| action.edit(env, force))?;
             }
-            Action::FenceDeviceTest { device } => {
-                self.announce(format!("Testing {device}"));
-                self.test_fence_device(device)?;
-                self.announce(format!("The fence device {device} responds."));
+            Action::ResourceDelete(delete) => {
+                let kind = delete.kind(&self.configuration()?);
+                self.delete_resources(&DeleteRequest {
+                    ids: delete.resource.to_vec(),
+                    kind,
+                    force,
+                })?;
             }
-            Action::FenceHistoryCleanup { .. } if self.is_dry_run() => {}
-            Action::FenceHistoryCleanup { node } => {
-                self.require_cluster()?;
-                self.forget_fencings(node.as_deref())?;
+            Action::DirectorDelete(delete) => self.delete_director(&delete.director, force)?,
+            Action::BoothDelete(delete) => self.delete_booth_resources(delete, force)?,
+            Action::ResourceRestart(restart) => {
+                let request = RestartRequest {
+                    resource: restart.resource.clone(),
+                    node: restart.node.clone(),
+                    scope: RestartScope::Outermost,
+                    timeout: RestartTimeout::PerStep(timeout),
+                };
+                return self.restart_resource(&request).map(Done::Restarted);
+            }
+            Action::ResourceMove(request) => {
+                let ResourceMove { resource, node, promoted, .. } = request.clone();
+                return self
+                    .move_resource(&MoveRequest { resource, node, promoted, timeout })
+                    .map(Done::Moved);
+            }
+            Action::ResourceRelocate(relocate) => {
+                return self.relocate(&relocate.resources, timeout).map(Done::Relocated);
+            }
+            Action::ResourceCleanup(cleanup) => {
+                let ResourceCleanup { resource, node, operation, interval_seconds } =
+                    cleanup.clone();
+                let interval_ms = interval_seconds.map(|seconds| seconds.saturating_mul(1_000));
+                self.clean_up(&CleanupRequest {
+                    resource,
+                    node,
+                    operation,
+                    interval_ms,
+                    refresh: false,
+                })?;
+            }
+            Action::ResourceRefresh(refresh) => {
+                let ResourceRefresh { resource, node } = refresh.clone();
+                self.clean_up(&CleanupRequest {
+                    resource,
+                    node,
+                    refresh: true,
+                    ..Default::default()
+                })?;
+            }
+            Action::FenceDeviceTest(test) => self.test_fence_device(&test.device)?,
+            // The remaining actions have no simulation. A plan describes them in `effects`.
+            _ if self.is_dry_run() => {}
+            _ => self.send_request(action, modifiers)?,
+        }
+        Ok(Done::Plain)
+    }
+
+    fn send_request(&mut self, action: &Action, modifiers: &Modifiers) -> Result {
+        match action {
+            Action::FenceHistoryCleanup(cleanup) => self.forget_fencings(cleanup.node.as_deref()),
+            Action::FenceDisksUpdate(update) => self.update_disks(update, modifiers.offline),
+            Action::NodeClear(clear) => self.clear_node(&clear.node),
+            Action::ExpectedVotes(expected) => self.set_expected_votes(expected.votes),
+            Action::TicketGrant(grant) => {
+                let instance = self.named_booth(grant.instance.as_deref())?;
+                self.request_ticket(
+                    &instance,
+                    TicketRequest::Grant,
+                    &grant.ticket,
+                    grant.site.as_deref(),
+                )
+            }
+            Action::TicketRevoke(revoke) => {
+                let instance = self.named_booth(revoke.instance.as_deref())?;
+                self.request_ticket(
+                    &instance,
+                    TicketRequest::Revoke,
+                    &revoke.ticket,
+                    revoke.site.as_deref(),
+                )
+            }
+            Action::TicketStandby(standby) => self.set_ticket_standby(&standby.ticket, true),
+            Action::TicketUnstandby(unstandby) => self.set_ticket_standby(&unstandby.ticket, false),
+            Action::TicketCleanup(cleanup) => {
+                self.clean_up_ticket(&cleanup.ticket, modifiers.force)
             }
             _ => unreachable!("only an action of the class `Operation` is passed here"),
         }
-        Ok(())
-    }
-
-    fn forget(
-        &mut self,
-        resource: Option<&String>,
-        node: Option<&String>,
-        refresh: bool,
-    ) -> Result {
-        self.require_cluster()?;
-        if let Some(node) = node
-            && !pcs::node::all_names(&self.configuration()?).contains(node)
-            && self.is_dry_run()
-        {
-            return Err(Error::UnknownNode(node.clone()));
-        }
-        let (resource, node) = (resource.cloned(), node.cloned());
-        self.clean_up(&CleanupRequest { resource, node, refresh, ..CleanupRequest::default() })
-    }
-
-    /// Tells in the plan, and not only after it, that the cluster refuses to confirm a member.
-    fn check_absent(&mut self, node: &str) -> Result {
-        if !self.is_live() || !self.is_dry_run() {
-            return Ok(());
-        }
-        let info = self.cluster()?.info()?;
-        if info.nodes.iter().any(|one| one.name == node && one.member)
-            || info.remote_nodes.iter().any(|one| one.name == node && one.is_connected)
-        {
-            let message = format!("{node} is not off: its heartbeats arrive. Fence it instead.");
-            return Err(ActionError::field("node", message).into());
-        }
-        Ok(())
-    }
-
-    /// Keeps a session on a CIB file from acting on the cluster of this host.
-    pub(super) fn require_cluster(&self) -> Result {
-        if self.is_live() || self.is_dry_run() { Ok(()) } else { Err(Error::NeedsCluster) }
-    }
-
-    /// Reports a step, except in a dry run.
-    pub(super) fn announce(&self, text: String) {
-        self.report_step(Progress::Action(text));
     }
 
     /// Reports the importer's notes, which list the work that remains for a person.

@@ -4,15 +4,14 @@ use cib::Element;
 use cib::secrets::PrivateParameters;
 use model::ExitCode;
 
-use super::classes::Class;
-use super::commands::Commands;
+use super::apply::{modifiers, resolve};
 use super::error::ActionError;
-use super::hosts::PlannedHosts;
-use super::kinds::Action;
-use super::{edit, effects, lookup, operate};
+use super::plan_hosts::PlannedHosts;
+use super::{effects, lookup, operate};
 use crate::director::{AddressConflict, DirectorError};
 use crate::plan::DryRun;
 use crate::{Progress, Result, Session};
+use action::{Action, Class, DirectorCreate, GuestAdd, RemoteAdd};
 
 /// The state of planning one change.
 #[derive(Debug, Default)]
@@ -44,11 +43,11 @@ impl Planner {
             let result = match self.future.take() {
                 Some(future) => {
                     let outer = session.replace_dry_run(Some(future));
-                    let result = self.add_future(session, action);
+                    let result = self.each_part(session, action, Self::add_future);
                     self.future = session.replace_dry_run(outer);
                     result
                 }
-                None => self.add(session, action),
+                None => self.each_part(session, action, Self::add),
             };
             result.map_err(|error| error.at_fields_of(action))?;
         }
@@ -77,52 +76,62 @@ impl Planner {
         }
     }
 
-    /// Records the commands of an action, and returns it as it applies to the configuration.
-    fn show(&mut self, session: &mut Session, action: &Action) -> Result<Action> {
-        let copy = session.dry_run().and_then(|dry_run| dry_run.cib().cloned());
-        let cib = match copy {
+    /// Resolves an action on the planned configuration. Records the command of each resulting
+    /// action, and plans it with `add`.
+    fn each_part(
+        &mut self,
+        session: &mut Session,
+        action: &Action,
+        add: fn(&mut Self, &mut Session, &Action) -> Result,
+    ) -> Result {
+        let cib = match session.dry_run().and_then(|dry_run| dry_run.cib().cloned()) {
             Some(cib) => cib,
             None if action.class() == Class::Edit => session.cib()?,
             None => cib::edit::empty(),
         };
-        let action = edit::resolve(action, &cib)?;
-        let commands = Commands { cib: &cib, private: &self.private, force: self.force };
-        self.commands.extend(commands.of(&action)?);
-        Ok(action)
+        for part in resolve(action, &cib)? {
+            let line = part.command_line(&cib, self.force);
+            self.commands.push(line.masked(|name| self.private.contains(name)));
+            add(self, session, &part)?;
+        }
+        Ok(())
     }
 
     fn add(&mut self, session: &mut Session, action: &Action) -> Result {
-        let action = &self.show(session, action)?;
         let has_cib = session.dry_run().is_some_and(|dry_run| dry_run.cib().is_some());
+        let modifiers = &modifiers(action, self.force);
         match (action, action.class()) {
-            (Action::ClusterSetup { name, nodes }, _) if session.has_cluster(name, nodes) => {
+            (Action::ClusterSetup(setup), _) if session.has_cluster(&setup.name, &setup.nodes) => {
                 self.effects.push(format!(
-                    "The cluster {name} exists already, and is kept. It starts now and at each boot."
+                    "The cluster {} exists already, and is kept. It starts now and at each boot.",
+                    setup.name
                 ));
-                self.future = (!has_cib).then(|| new_cluster(nodes));
+                self.future = (!has_cib).then(|| new_cluster(&setup.nodes));
                 return Ok(());
             }
-            (Action::ClusterSetup { nodes, .. }, _) => {
-                session.plan_hosts(action, self.force, &mut self.hosts)?;
-                self.future = Some(new_cluster(nodes));
+            (Action::ClusterSetup(setup), _) => {
+                session.plan_hosts(action, modifiers, &mut self.hosts)?;
+                self.future = Some(new_cluster(&setup.nodes));
             }
-            (Action::ClusterImport { files, addresses, password }, _) if !has_cib => {
-                let request =
-                    operate::import_request(files, addresses, password.as_ref(), self.force)?;
-                let plan = session.check_import_of_new_cluster(&request)?;
+            (Action::ClusterImport(import), _) if !has_cib => {
+                let plan = session
+                    .check_import_of_new_cluster(&operate::import_request(import, self.force)?)?;
                 session.report_remarks(&plan);
                 self.effects.push("A new cluster is set up and started by these steps:".to_owned());
                 self.effects.extend(plan.steps.iter().map(|step| step.command_line().to_string()));
             }
-            (Action::NodeRemove { node }, _) if session.is_live() => {
-                if session.plan_removal(action, self.force, &self.hosts)?.contains(node) {
-                    self.effects.extend(effects::of_unreachable_removal(node));
-                    return Ok(());
+            (Action::NodeRemove(remove), _) if session.is_live() => {
+                let skipped = session.plan_removal(action, modifiers, &self.hosts)?;
+                let listed = crate::hosts::node_names(&session.host().corosync_conf()?);
+                for node in remove.node.iter() {
+                    let alone = action::NodeRemove { node: node.as_str().into() }.into();
+                    self.effects.extend(match (skipped.contains(node), listed.contains(node)) {
+                        (true, _) => effects::of_unreachable_removal(node).to_vec(),
+                        (false, false) => vec![effects::of_repeated_removal(node)],
+                        (false, true) => effects::of(&alone, self.force),
+                    });
                 }
-                if !crate::hosts::node_names(&session.host().corosync_conf()?).contains(node) {
-                    self.effects.push(effects::of_repeated_removal(node));
-                    return Ok(());
-                }
+                return Ok(());
             }
             (_, Class::Edit) => {
                 session.edit(action, self.force)?;
@@ -132,14 +141,21 @@ impl Planner {
                     session.warn(Progress::Action(warning));
                 }
             }
-            (Action::NodeFence { .. } | Action::NodeConfirmOff { .. }, _) => {
-                session.operate(action, self.force)?;
+            (Action::NodeFence(_) | Action::NodeConfirmOff(_), _) => {
+                session.perform_and_report(action, self.force)?;
                 self.effects.extend(effects::of(action, self.force));
                 self.effects.extend(session.simulate_lack_of_quorum()?);
                 return Ok(());
             }
-            (_, Class::Operation) => session.operate(action, self.force)?,
-            (_, Class::Hosts) => session.plan_hosts(action, self.force, &mut self.hosts)?,
+            (
+                Action::RemoteAdd(RemoteAdd { node, .. }) | Action::GuestAdd(GuestAdd { node, .. }),
+                _,
+            ) if session.is_live() && !self.force => {
+                session.require_tokens(std::slice::from_ref(node), &self.hosts)?;
+                session.perform_and_report(action, self.force)?;
+            }
+            (_, Class::Operation) => session.perform_and_report(action, self.force)?,
+            (_, Class::Hosts) => session.plan_hosts(action, modifiers, &mut self.hosts)?,
         }
         self.effects.extend(effects::of(action, self.force));
         Ok(())
@@ -147,14 +163,12 @@ impl Planner {
 
     /// Plans an action that follows the setup of a cluster.
     fn add_future(&mut self, session: &mut Session, action: &Action) -> Result {
-        let action = &self.show(session, action)?;
-        match (action, action.class()) {
-            (_, Class::Edit) => session.edit(action, self.force)?,
-            (Action::ClusterImport { .. }, _) => session.operate(action, self.force)?,
-            _ => {}
+        if action.class() == Class::Edit || matches!(action, Action::ClusterImport(_)) {
+            session.perform_and_report(action, self.force)?;
         }
         let mut effects = effects::of(action, self.force);
-        if let Action::DirectorCreate { director, addresses, servers, .. } = action {
+        if let Action::DirectorCreate(DirectorCreate { director, addresses, servers, .. }) = action
+        {
             self.check_virtual_addresses(addresses)?;
             let servers = servers.iter().filter_map(|server| server.split(',').next());
             effects.push(format!(
@@ -163,7 +177,7 @@ impl Planner {
                 servers.collect::<Vec<_>>().join(", ")
             ));
         }
-        if effects.is_empty() && !action.is_empty() {
+        if effects.is_empty() {
             effects.push(format!("{}.", action.title()));
         }
         self.effects.extend(effects);

@@ -3,26 +3,24 @@
 use status::live::{LiveInfo, WayBack};
 
 use super::error::ActionError;
-use super::kinds::Action;
 use crate::plan::simulate_lost;
 use crate::quorum::{self, RecoveryRequest};
 use crate::{Error, Result, Session};
+use action::{Action, QuorumRecover, QuorumUnblock};
 
-impl Action {
-    /// Returns the action that lets this partition act without its missing nodes, if it needs one
-    /// and would accept it.
-    pub fn of_missing_nodes(info: &LiveInfo) -> Option<Self> {
-        let nodes = info.missing_nodes();
-        match info.way_back().filter(|_| info.living_nodes(quorum::now()).is_empty())? {
-            WayBack::Fencing if info.quorate => None,
-            WayBack::Fencing | WayBack::Unblock => Some(Self::QuorumUnblock { nodes }),
-            WayBack::Recover => Some(Self::QuorumRecover { nodes }),
-            WayBack::Elsewhere { .. }
-            | WayBack::SilentMember { .. }
-            | WayBack::NoCopy
-            | WayBack::OnlyArbitrators
-            | WayBack::Other => None,
-        }
+/// Returns the action that lets this partition act without its missing nodes, if it needs one
+/// and would accept it.
+pub fn of_missing_nodes(info: &LiveInfo) -> Option<Action> {
+    let nodes = info.missing_nodes();
+    match info.way_back().filter(|_| info.living_nodes(quorum::now()).is_empty())? {
+        WayBack::Fencing if info.quorate => None,
+        WayBack::Fencing | WayBack::Unblock => Some(QuorumUnblock { nodes }.into()),
+        WayBack::Recover => Some(QuorumRecover { nodes }.into()),
+        WayBack::Elsewhere { .. }
+        | WayBack::SilentMember { .. }
+        | WayBack::NoCopy
+        | WayBack::OnlyArbitrators
+        | WayBack::Other => None,
     }
 }
 
@@ -96,7 +94,7 @@ impl Session {
             let advice = info.way_back_advice();
             return Ok(advice.map(|advice| format!("No resource starts yet, because {advice}.")));
         }
-        let alternative = Action::of_missing_nodes(&info)
+        let alternative = of_missing_nodes(&info)
             .map(|action| format!(", or choose \"{}\" on the overview", action.title()));
         Ok(Some(format!(
             "No resource starts yet, because too few nodes are here for quorum. Start the missing \

@@ -11,10 +11,10 @@ use pcs::agent::AgentName;
 use pcs::{Environment, Message, Severity};
 
 use super::error::ActionError;
-use super::kinds::Action;
 use super::{lookup, values};
 use crate::Session;
 use crate::progress::{InterruptGuard, Observer, Progress, TemporaryChange};
+use action::{Action, ResourceCreate, ResourceUpdate};
 
 /// The secrets of one change.
 #[derive(Debug, Default)]
@@ -31,17 +31,18 @@ impl Secrets {
             secrets.learn_agents(session, action);
         }
         for action in actions {
-            let is_recipient = matches!(action, Action::RecipientAdd { .. });
+            let is_recipient =
+                matches!(action, Action::RecipientAdd(_) | Action::RecipientUpdate(_));
             for value in values::of(action) {
                 let name = match value.is_option {
                     true => value.field.as_str(),
-                    false if is_recipient => "recipient",
+                    false if is_recipient && value.field == "value" => "recipient",
                     false => "",
                 };
                 secrets.scrubber.learn(name, &value.text, secrets.private.contains(name));
             }
-            if let Action::ClusterApply { configuration } = action
-                && let Ok(document) = crate::desired::parse(configuration)
+            if let Action::ClusterApply(apply) = action
+                && let Ok(document) = crate::desired::parse(&apply.configuration)
             {
                 masking(&document).register_secrets(&document, &mut secrets.scrubber);
             }
@@ -53,12 +54,12 @@ impl Secrets {
     /// CIB that cannot be read is skipped, because the action reports that itself.
     fn learn_agents(&mut self, session: &mut Session, action: &Action) {
         match action {
-            Action::ResourceCreate { agent, .. } if !agent.contains('/') => {
+            Action::ResourceCreate(ResourceCreate { agent, .. }) if !agent.contains('/') => {
                 let mut env = Environment::new(Element::new("cib"), &session.host().agents, false);
                 let name = AgentName::parse(agent).or_else(|| env.find_agent(agent).ok());
                 self.private.extend(name.iter().flat_map(private_parameters));
             }
-            Action::ResourceUpdate { resource, .. } => {
+            Action::ResourceUpdate(ResourceUpdate { resource, .. }) => {
                 let Ok(cib) = session.cib() else { return };
                 let all = pcs::resource::find(&cib, resource).into_iter();
                 for element in all.filter(|element| element.name() == "primitive") {
@@ -127,7 +128,7 @@ fn placeholder_error(field: &str, name: &str) -> ActionError {
 pub(super) fn drop_masks(action: &mut Action, cib: &Element) -> Result<(), ActionError> {
     if let Some((options, Some(owner), set)) = lookup::updated_options(action, cib) {
         let owner = pcs::references::resolved(cib, owner);
-        options.retain(|name, value| {
+        options.retain(|(name, value)| {
             let pairs = owner.children_named(set).flat_map(Element::children);
             let mut present = pairs
                 .filter(|pair| pair.get("name") == Some(name))

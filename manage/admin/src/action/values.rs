@@ -2,11 +2,11 @@
 
 use serde_json::Value as Json;
 
-use super::kinds::Action;
+use action::Action;
 
-/// The fields of actions that map names of options to values.
-const OPTION_FIELDS: [&str; 6] =
-    ["parameters", "meta", "options", "attributes", "utilization", "properties"];
+/// The fields whose objects have fixed keys. All other objects map names of options to values.
+const STRUCTURED_FIELDS: [&str; 6] =
+    ["operation", "operations", "sets", "permissions", "clone", "hosts"];
 
 /// One text in an action.
 pub(super) struct Value {
@@ -35,7 +35,7 @@ fn collect(field: &str, json: &Json, values: &mut Vec<Value>) {
             values.push(Value { field: field.to_owned(), text: text.clone(), is_option: false });
         }
         Json::Array(items) => items.iter().for_each(|item| collect(field, item, values)),
-        Json::Object(options) if OPTION_FIELDS.contains(&field) => {
+        Json::Object(options) if !STRUCTURED_FIELDS.contains(&field) => {
             values.extend(options.iter().map(|(name, text)| Value {
                 field: name.clone(),
                 text: text.as_str().unwrap_or_default().to_owned(),

@@ -11,6 +11,7 @@ mod members;
 pub(crate) mod mode;
 mod program;
 pub(crate) mod settings;
+mod site;
 mod tickets;
 
 pub use error::BoothError;

@@ -30,15 +30,15 @@ pub enum TicketRequest {
 }
 
 impl Session {
-    /// Sends a request to the daemon of `site`, or else of this cluster. Returns booth's messages if
-    /// the request is accepted but not yet carried out.
-    pub fn request_ticket(
+    /// Sends a request to the daemon of `site`, or else of this cluster. Warns with booth's messages
+    /// if the request is accepted but not yet carried out.
+    pub(crate) fn request_ticket(
         &mut self,
         instance: &Instance,
         request: TicketRequest,
         ticket: &str,
         site: Option<&str>,
-    ) -> Result<Vec<String>> {
+    ) -> Result {
         instance.read()?;
         check_name(ticket)?;
         let site = match site {
@@ -59,13 +59,17 @@ impl Session {
             site: site.clone(),
             error,
         })?;
-        let is_done = output.messages.iter().any(|text| text.contains("succeeded"));
-        Ok(if is_done { Vec::new() } else { output.messages })
+        if !output.messages.iter().any(|text| text.contains("succeeded")) {
+            for message in output.messages {
+                self.warn(crate::Progress::Action(format!("Warning: booth reports: {message}")));
+            }
+        }
+        Ok(())
     }
 
     /// Begins or ends the standby of a ticket on this site. In standby, the resources of the ticket
     /// stop in order, whatever their `loss-policy`.
-    pub fn set_ticket_standby(&mut self, ticket: &str, standby: bool) -> Result {
+    pub(crate) fn set_ticket_standby(&mut self, ticket: &str, standby: bool) -> Result {
         let cib = self.cib()?;
         let is_known = cib::tickets::find(&cib, ticket).is_some()
             || constraints(&cib, "rsc_ticket").any(|one| one.get("ticket") == Some(ticket))
@@ -78,7 +82,7 @@ impl Session {
 
     /// Deletes the state of a ticket on this site. If the ticket is granted, first stops its
     /// resources in order. Unless `force` is set, refuses a granted ticket that booth manages.
-    pub fn clean_up_ticket(&mut self, ticket: &str, force: bool) -> Result {
+    pub(crate) fn clean_up_ticket(&mut self, ticket: &str, force: bool) -> Result {
         let state = cib::tickets::find(&self.cib()?, ticket).ok_or_else(|| unknown(ticket))?;
         if state.is_granted() {
             if !force && self.booth_has_ticket(ticket) {

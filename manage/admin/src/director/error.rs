@@ -11,13 +11,13 @@ pub enum DirectorError {
     /// No load balancer has this ID. `known` lists the existing ones.
     #[error("there is no director '{id}'{}", alternatives(known))]
     Unknown { id: String, known: Vec<String> },
-    #[error("Unknown option '{name}'; there are {} and nic, cidr_netmask", NAMES[1..].join(", "))]
+    #[error("Unknown option '{name}'; the options are {}, nic, cidr_netmask", NAMES[1..].join(", "))]
     UnknownOption { name: String },
-    #[error("option '{name}' is there twice")]
+    #[error("option '{name}' is given twice")]
     RepeatedOption { name: String },
     /// A value is invalid, or this host does not support it.
-    #[error("{reason}")]
-    Settings { reason: String },
+    #[error(transparent)]
+    Settings(#[from] service::DirectorError),
     #[error("{0}; use --force to override")]
     Conflict(AddressConflict),
     #[error("director '{id}' has no server '{server}', but: {}", known.join(", "))]
@@ -30,12 +30,6 @@ fn alternatives(known: &[String]) -> String {
     match known {
         [] => "; create one with 'pcs director create'".to_owned(),
         known => format!(", but: {}", known.join(", ")),
-    }
-}
-
-impl From<service::DirectorError> for DirectorError {
-    fn from(error: service::DirectorError) -> Self {
-        Self::Settings { reason: error.to_string() }
     }
 }
 

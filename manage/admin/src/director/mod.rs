@@ -14,7 +14,7 @@ use director::core::Settings;
 pub use director::has_nftables;
 pub use error::{AddressConflict, DirectorError};
 pub use report::{DirectorReport, DirectorStatus, ServerState, ServerStatus};
-pub use request::DirectorRequest;
+pub(crate) use request::validate;
 pub use status::find;
 pub use survey::DirectorSurvey;
 pub use traffic::local_servers;
@@ -25,9 +25,9 @@ use crate::{Progress, Result, Session};
 impl Session {
     /// Adds a load balancer to the configuration, with resources for any of its IP addresses that
     /// have none. Does not wait for it to start.
-    pub fn create_director(&mut self, request: &DirectorRequest) -> Result {
-        let (settings, resources) = request.validate(self.is_live())?;
-        self.check_director(&request.id, &settings, request.force)?;
+    pub(crate) fn create_director(&mut self, new: &action::DirectorCreate, force: bool) -> Result {
+        let (settings, resources) = validate(new, self.is_live(), force)?;
+        self.check_director(&new.director, &settings, force)?;
         self.change(|env| pcs::director::create(env, &resources))
     }
 
@@ -36,7 +36,7 @@ impl Session {
     ///
     /// # Errors
     /// Returns [`DirectorError::Conflict`], unless `force` turns the conflict into a warning.
-    pub fn check_director(&mut self, id: &str, settings: &Settings, force: bool) -> Result {
+    pub(crate) fn check_director(&mut self, id: &str, settings: &Settings, force: bool) -> Result {
         let cib = self.configuration()?;
         if let Some(conflict) = conflicts::check(&self.host().paths, &cib, id, settings, force)? {
             self.warn(Progress::Configuration(ConfigWarning::AddressConflict(conflict)));

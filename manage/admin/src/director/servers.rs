@@ -13,7 +13,7 @@ use crate::{Result, Session};
 
 impl Session {
     /// Stops and deletes a load balancer, and the address resources that were created for it.
-    pub fn delete_director(&mut self, id: &str, force: bool) -> Result {
+    pub(crate) fn delete_director(&mut self, id: &str, force: bool) -> Result {
         let cib = self.configuration()?;
         let parts = library::parts(&cib, &find(&cib, id)?);
         let to_stop = if force { &[] } else { parts.as_slice() };
@@ -21,7 +21,7 @@ impl Session {
     }
 
     /// Adds real servers, each given as `[server=]IP[:PORT][,OPTION=VALUE]…`.
-    pub fn add_servers(&mut self, id: &str, new: &[String], force: bool) -> Result {
+    pub(crate) fn add_servers(&mut self, id: &str, new: &[String], force: bool) -> Result {
         let mut director = find(&self.configuration()?, id)?;
         let servers = director.parameters.entry("server".to_owned()).or_default();
         for server in new {
@@ -33,7 +33,7 @@ impl Session {
     }
 
     /// Removes real servers. At least one must remain.
-    pub fn remove_servers(&mut self, id: &str, gone: &[String]) -> Result {
+    pub(crate) fn remove_servers(&mut self, id: &str, gone: &[String]) -> Result {
         let mut director = find(&self.configuration()?, id)?;
         let settings = settings(&director)?;
         let names = gone.iter().map(|server| resolve_server(id, &settings, server));
@@ -52,7 +52,7 @@ impl Session {
     }
 
     /// Drains a real server so that it gets no new clients, or enables it again.
-    pub fn drain_server(&mut self, id: &str, server: &str, is_drained: bool) -> Result {
+    pub(crate) fn drain_server(&mut self, id: &str, server: &str, is_drained: bool) -> Result {
         let mut director = find(&self.configuration()?, id)?;
         let settings = settings(&director)?;
         let name = resolve_server(id, &settings, server)?;
@@ -68,7 +68,12 @@ impl Session {
 
     /// Checks for address conflicts if the resource is a load balancer and `parameters` change its
     /// addresses.
-    pub fn check_director_update(&mut self, id: &str, parameters: &Pairs, force: bool) -> Result {
+    pub(crate) fn check_director_update(
+        &mut self,
+        id: &str,
+        parameters: &Pairs,
+        force: bool,
+    ) -> Result {
         let is_address = |name: &str| ["virtual", "server", "protocol"].contains(&name);
         if !parameters.iter().any(|(name, _)| is_address(name)) {
             return Ok(());

@@ -4,9 +4,10 @@ use std::io::ErrorKind;
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
+use action::DirectorCreate;
 use director::core::VirtualAddress;
 
-use super::DirectorRequest;
+use super::validate;
 use crate::Result;
 use crate::hosts::run;
 
@@ -22,21 +23,21 @@ pub struct DirectorSurvey {
     pub servers: Vec<(String, Result<Duration, String>)>,
 }
 
-impl DirectorRequest {
-    /// Checks the values of the request, without regard to any host or cluster.
-    pub fn check_values(&self) -> Result {
-        Ok(self.validate(false).map(drop)?)
+impl DirectorSurvey {
+    /// Checks the values of a new load balancer, without regard to any host or cluster.
+    pub fn check_values(new: &DirectorCreate) -> Result {
+        Ok(validate(new, false, false).map(drop)?)
     }
 
     /// Connects to each virtual address, and runs the health check of each server once.
-    pub fn survey(&self) -> Result<DirectorSurvey> {
-        let (settings, _) = self.validate(false)?;
+    pub fn of(new: &DirectorCreate) -> Result<Self> {
+        let (settings, _) = validate(new, false, false)?;
         let addresses = settings.virtuals.iter().filter_map(|address| match address {
             VirtualAddress::Socket(socket) => Some((*socket, is_in_use(socket))),
             VirtualAddress::Mark(_) => None,
         });
         let addresses = addresses.collect();
-        Ok(DirectorSurvey { addresses, servers: run(director::check_once(&settings))? })
+        Ok(Self { addresses, servers: run(director::check_once(&settings))? })
     }
 }
 
@@ -57,13 +58,13 @@ mod tests {
         let listen = || TcpListener::bind("127.0.0.1:0").unwrap();
         let (front, server) = (listen(), listen());
         let (address, name) = (front.local_addr().unwrap(), server.local_addr().unwrap());
-        let request = DirectorRequest {
-            id: "web".to_owned(),
+        let request = DirectorCreate {
+            director: "web".to_owned(),
             addresses: vec![address.to_string()],
             servers: vec![name.to_string()],
-            ..DirectorRequest::default()
+            ..DirectorCreate::default()
         };
-        let survey = request.survey().unwrap();
+        let survey = DirectorSurvey::of(&request).unwrap();
         assert_eq!(survey.addresses, [(address, true)]);
         assert!(matches!(&survey.servers[..], [(found, Ok(_))] if *found == name.to_string()));
     }

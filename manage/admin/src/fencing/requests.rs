@@ -52,7 +52,7 @@ impl Session {
 
     /// Declares that a node is off, so that the cluster recovers its resources without fencing it.
     /// Warns if the cluster cannot store that yet.
-    pub fn confirm_off(&mut self, node: &str) -> Result {
+    pub(crate) fn confirm_off(&mut self, node: &str) -> Result {
         if let Some(warning) = self.send_confirmation(node)? {
             self.warn(Progress::Action(format!("Warning: {warning}")));
         }
@@ -75,7 +75,7 @@ impl Session {
     }
 
     /// Clears the completed fencings of one node, or of all nodes, from the history.
-    pub fn forget_fencings(&mut self, node: Option<&str>) -> Result {
+    pub(crate) fn forget_fencings(&mut self, node: Option<&str>) -> Result {
         let request = ForgetFencings { target: node.unwrap_or_default().to_owned() };
         self.ask_fencer(Kind::ForgetFencings(request), "unable to cleanup fencing history")
             .map(drop)

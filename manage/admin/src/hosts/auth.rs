@@ -38,7 +38,7 @@ impl Session {
     ///
     /// # Errors
     /// Returns an [`AuthError`] if any host fails, after it has stored the other tokens.
-    pub fn authenticate(&self, request: &AuthRequest) -> Result {
+    pub(crate) fn authenticate(&self, request: &AuthRequest) -> Result {
         self.require_real_run()?;
         let former = self.host().known_hosts()?;
         let peer = |(name, dest_list): (String, Vec<Destination>)| RemoteHost {

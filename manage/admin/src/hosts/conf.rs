@@ -29,7 +29,7 @@ pub enum ConfChange {
 
 impl Session {
     /// Runs an edit from the `pcs` crate on corosync.conf, and makes all nodes load the result.
-    pub fn change_corosync_conf(
+    pub(crate) fn change_corosync_conf(
         &mut self,
         offline: Offline,
         edit: impl FnOnce(&mut Document, &mut Vec<Report>) -> Outcome<()>,
@@ -58,7 +58,7 @@ impl Session {
 
     /// Runs an edit of the links like [`Self::change_corosync_conf`]. Without `force`, it fails if
     /// it changes the addresses that existing lockspaces use, or all links that work.
-    pub fn change_links(
+    pub(crate) fn change_links(
         &mut self,
         force: bool,
         offline: Offline,
@@ -77,7 +77,7 @@ impl Session {
 
     /// Copies this host's corosync.conf to all nodes, without making them reload it. Returns the
     /// nodes that received it.
-    pub fn distribute_corosync_conf(&self, offline: Offline) -> Result<Vec<String>> {
+    pub(crate) fn distribute_corosync_conf(&self, offline: Offline) -> Result<Vec<String>> {
         let host = self.host();
         let fields = vec![("corosync_conf", host.corosync_conf()?.document.to_string())];
         let peers = self.reachable(host.cluster_peers()?, offline)?;
@@ -86,7 +86,7 @@ impl Session {
     }
 
     /// Makes all members reload corosync.conf, and returns the message of this node's daemon.
-    pub fn reload_corosync_conf(&self) -> Result<String> {
+    pub(crate) fn reload_corosync_conf(&self) -> Result<String> {
         self.require_real_run()?;
         let host = self.host();
         let message =
@@ -95,7 +95,7 @@ impl Session {
     }
 
     /// Renames the stopped cluster.
-    pub fn rename_cluster(
+    pub(crate) fn rename_cluster(
         &mut self,
         name: &str,
         force: bool,
@@ -118,7 +118,7 @@ impl Session {
     }
 
     /// Renames a node in the corosync.conf of the stopped cluster.
-    pub fn rename_corosync_node(&self, old: &str, new: &str, offline: Offline) -> Result {
+    pub(crate) fn rename_corosync_node(&self, old: &str, new: &str, offline: Offline) -> Result {
         self.require_stopped(OfflineChange::RenameNode)?;
         // Contact the hosts before renaming, because their tokens are stored under the old names.
         let peers = self.reachable(self.host().cluster_peers()?, offline)?;

@@ -42,7 +42,7 @@ impl Session {
     }
 
     /// Unfences the node of each request on `disks`, and returns the nodes that now have access.
-    pub fn open_disks(
+    pub(crate) fn open_disks(
         &self,
         disks: &str,
         requests: &[DisksToOpen],

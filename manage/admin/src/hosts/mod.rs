@@ -11,6 +11,7 @@ mod auth_error;
 mod checks;
 mod conf;
 mod device;
+mod disks;
 mod error;
 mod external;
 mod failure;
@@ -41,6 +42,7 @@ pub use conf::ConfChange;
 pub use device::{
     DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,
 };
+pub use disks::DisksError;
 pub use error::HostsError;
 pub use external::ProgramError;
 pub(crate) use external::run_program;

@@ -79,7 +79,7 @@ pub struct NodeRemoval {
 
 impl Session {
     /// Adds a node. All checks run before the first change.
-    pub fn add_node(&mut self, request: &AddNodeRequest) -> Result {
+    pub(crate) fn add_node(&mut self, request: &AddNodeRequest) -> Result {
         let known = self.host().known_hosts()?;
         let hosts = vec![request.node.name.clone()];
         let newcomer = peers(&known, &hosts)?;
@@ -140,7 +140,7 @@ impl Session {
 
     /// Removes nodes from the cluster. A dry run predicts how the cluster would react when they
     /// stop. A repeated request finishes a removal that has failed after it changed corosync.conf.
-    pub fn remove_nodes(&mut self, request: &RemoveNodesRequest) -> Result<NodeRemoval> {
+    pub(crate) fn remove_nodes(&mut self, request: &RemoveNodesRequest) -> Result<NodeRemoval> {
         let before = self.host().corosync_conf()?;
         let mut conf = before.document.clone();
         let half_removed = self.half_removed(&request.nodes, &node_names(&before));

@@ -13,6 +13,7 @@ use status::remote_nodes::RemoteState;
 use super::random::new_key;
 use super::requests::names;
 use super::{HostProgress, HostsError, Offline, RemoteHost, peers};
+use crate::action::Modifiers;
 use crate::status::StatusRequest;
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 
@@ -20,15 +21,73 @@ use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 const LOSS_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Session {
+    /// Adds the remote or guest node `name` with the edit `add`, which gets its default address. In
+    /// a running cluster, also sets up its host.
+    pub(crate) fn add_remote_node(
+        &mut self,
+        name: &str,
+        modifiers: &Modifiers,
+        add: impl Fn(&mut pcs::Environment<'_>, &str) -> pcs::Outcome,
+    ) -> Result {
+        let hosts = match self.is_live() {
+            true => self.hosts_of_remote_nodes(&[name.to_owned()], modifiers.offline)?,
+            false => Vec::new(),
+        };
+        // A user without access to the known hosts can still plan the change, or make it in a file.
+        let known = self.is_live().then(|| self.host().known_hosts().ok()).flatten();
+        let address = known.as_ref().and_then(|known| known.address(name)).unwrap_or(name);
+        let add = |env: &mut pcs::Environment<'_>| add(env, address);
+        if hosts.is_empty() {
+            return self.change(add);
+        }
+        let key = self.prepare_remote_hosts(&hosts, modifiers.offline, modifiers.force, add)?;
+        self.change(add)?;
+        self.start_remote_hosts(&hosts, key)
+    }
+
+    /// Removes the remote or guest nodes that `matching` finds with the edit `remove`. In a running
+    /// cluster, first moves their resources away, and afterwards stops their executors.
+    pub(crate) fn remove_remote_nodes(
+        &mut self,
+        matching: impl Fn(&Element) -> Vec<String>,
+        &Modifiers { force, offline, wait }: &Modifiers,
+        remove: impl Fn(&mut pcs::Environment<'_>) -> pcs::Outcome,
+    ) -> Result {
+        if !self.is_live() || self.is_dry_run() {
+            self.change(remove)?;
+            return wait.map_or(Ok(()), |timeout| self.wait(timeout));
+        }
+        let nodes = matching(&self.cib()?);
+        if !force {
+            self.check_remote_removal(&nodes)?;
+        }
+        let hosts = self.hosts_of_remote_nodes(&nodes, offline)?;
+        // A name that matches several nodes is refused below, and must not empty any of them.
+        if !force && nodes.len() == 1 {
+            self.empty_remote_nodes(&nodes)?;
+        }
+        // The executor must run until the cluster has stopped the node's resources. If there is
+        // none, the cluster may still try to connect, which lasts until the timeout of that start.
+        let must_wait = !hosts.is_empty() || self.uses_remote_nodes(&nodes)?;
+        self.change(remove)?;
+        if must_wait {
+            self.report_step(Progress::Action(
+                "Waiting for the cluster to close the connection...".to_owned(),
+            ));
+        }
+        match wait {
+            Some(timeout) => self.wait(timeout)?,
+            None if must_wait => self.wait_for_removed_nodes(&nodes)?,
+            None => {}
+        }
+        if hosts.is_empty() { Ok(()) } else { self.stop_remote_hosts(&hosts) }
+    }
+
     /// Returns those hosts of remote nodes that respond. A dry run returns none.
     ///
     /// # Errors
     /// Fails for a host that is not authenticated or does not respond, unless `offline` skips it.
-    pub fn hosts_of_remote_nodes(
-        &self,
-        nodes: &[String],
-        offline: Offline,
-    ) -> Result<Vec<RemoteHost>> {
+    fn hosts_of_remote_nodes(&self, nodes: &[String], offline: Offline) -> Result<Vec<RemoteHost>> {
         if self.is_dry_run() {
             return Ok(Vec::new());
         }
@@ -46,7 +105,7 @@ impl Session {
     /// Checks that `hosts` belong to no cluster, unless `force` is set, and that the cluster accepts
     /// the edit `add`. Returns the key for them. If the cluster has no key for remote nodes, all its
     /// nodes get a new one.
-    pub fn prepare_remote_hosts(
+    fn prepare_remote_hosts(
         &mut self,
         hosts: &[RemoteHost],
         offline: Offline,
@@ -91,7 +150,7 @@ impl Session {
     }
 
     /// Gives `hosts` the key, and enables and starts their executor.
-    pub fn start_remote_hosts(&self, hosts: &[RemoteHost], key: Vec<u8>) -> Result {
+    fn start_remote_hosts(&self, hosts: &[RemoteHost], key: Vec<u8>) -> Result {
         self.write_files(hosts, &[(FileKind::PacemakerAuthkey, key)])?;
         self.control_executors(hosts, [ServiceAction::Enable, ServiceAction::Start])
     }
@@ -99,7 +158,7 @@ impl Session {
     /// Moves all resources off the remote nodes `names`, which are left in standby.
     ///
     /// The nodes are still configured meanwhile, so they are fenced if they fail.
-    pub fn empty_remote_nodes(&mut self, names: &[String]) -> Result {
+    fn empty_remote_nodes(&mut self, names: &[String]) -> Result {
         let busy = self.check_remote_removal(names)?;
         if busy.is_empty() {
             return Ok(());
@@ -115,7 +174,7 @@ impl Session {
 
     /// Returns those of the remote nodes `names` that run resources. Fails if the cluster cannot
     /// stop them.
-    pub fn check_remote_removal(&mut self, names: &[String]) -> Result<Vec<String>> {
+    fn check_remote_removal(&mut self, names: &[String]) -> Result<Vec<String>> {
         let mut busy = Vec::new();
         let state = self.state(&StatusRequest::default())?;
         for node in state.remote_nodes().into_iter().filter(|node| names.contains(&node.name)) {
@@ -133,7 +192,7 @@ impl Session {
     }
 
     /// Returns `true` if one of the remote nodes `names` is connected, or may run resources.
-    pub fn uses_remote_nodes(&mut self, names: &[String]) -> Result<bool> {
+    fn uses_remote_nodes(&mut self, names: &[String]) -> Result<bool> {
         use RemoteState::{Awaited, Leaving, Online, Unclean};
         let nodes = self.state(&StatusRequest::default())?.remote_nodes();
         Ok(nodes.iter().filter(|node| names.contains(&node.name)).any(|node| {
@@ -145,7 +204,7 @@ impl Session {
     ///
     /// If a node is lost, warns and returns. The cluster would not become idle before that node is
     /// confirmed off.
-    pub fn wait_for_removed_nodes(&mut self, names: &[String]) -> Result {
+    fn wait_for_removed_nodes(&mut self, names: &[String]) -> Result {
         let mut remaining = DEFAULT_WAIT_TIMEOUT;
         loop {
             let is_idle = self.cluster()?.wait_idle(LOSS_INTERVAL)?;
@@ -176,7 +235,7 @@ impl Session {
     }
 
     /// Stops and disables the executor of `hosts`, and removes their key.
-    pub fn stop_remote_hosts(&self, hosts: &[RemoteHost]) -> Result {
+    fn stop_remote_hosts(&self, hosts: &[RemoteHost]) -> Result {
         self.control_executors(hosts, [ServiceAction::Disable, ServiceAction::Stop])?;
         Ok(self.remove_file(hosts, FileKind::PacemakerAuthkey)?)
     }

@@ -37,7 +37,7 @@ impl Host {
 
 impl Session {
     /// Enables SBD on all nodes. The change takes effect when the cluster next starts.
-    pub fn enable_sbd(&self, request: &EnableSbdRequest) -> Result {
+    pub(crate) fn enable_sbd(&self, request: &EnableSbdRequest) -> Result {
         let mut peers = self.host().cluster_peers()?;
         // An arbitrator is never fenced, so it needs no SBD.
         let arbitrators = arbitrator::names(&self.host().corosync_conf()?.document);
@@ -66,7 +66,7 @@ impl Session {
     }
 
     /// Disables SBD on all nodes. The change takes effect when the cluster next starts.
-    pub fn disable_sbd(&self, offline: Offline) -> Result {
+    pub(crate) fn disable_sbd(&self, offline: Offline) -> Result {
         let peers = self.reachable(self.host().cluster_peers()?, offline)?;
         self.reset_watchdog_timeout(&peers, Request::ZeroWatchdogTimeout)?;
         self.notify(HostProgress::DisablingSbd);

@@ -43,7 +43,7 @@ pub struct StopRequest {
 
 impl Session {
     /// Starts the cluster. Returns the nodes that have joined, if the request waits for them.
-    pub fn start_cluster(&mut self, request: &StartRequest) -> Result<Vec<JoinedNode>> {
+    pub(crate) fn start_cluster(&mut self, request: &StartRequest) -> Result<Vec<JoinedNode>> {
         if self.is_dry_run() {
             return self
                 .simulate_node_event(NodeEvent::Start, &request.target)
@@ -64,7 +64,7 @@ impl Session {
 
     /// Stops the resources and the cluster on the requested nodes, and waits until they have
     /// stopped.
-    pub fn stop_cluster(&mut self, request: &StopRequest) -> Result {
+    pub(crate) fn stop_cluster(&mut self, request: &StopRequest) -> Result {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, &request.target);
         }
@@ -101,18 +101,18 @@ impl Session {
     }
 
     /// Makes the cluster start at boot.
-    pub fn enable_cluster(&self, target: &Nodes) -> Result {
+    pub(crate) fn enable_cluster(&self, target: &Nodes) -> Result {
         self.run_on(target, HostAction::Enable { all: *target == Nodes::All })
     }
 
     /// Keeps the cluster from starting at boot.
-    pub fn disable_cluster(&self, target: &Nodes) -> Result {
+    pub(crate) fn disable_cluster(&self, target: &Nodes) -> Result {
         self.run_on(target, HostAction::Disable { all: *target == Nodes::All })
     }
 
     /// Stops the cluster and deletes its files for good. Without `force`, it fails if a node would
     /// keep a lockspace.
-    pub fn destroy_cluster(&mut self, target: &Nodes, force: bool) -> Result {
+    pub(crate) fn destroy_cluster(&mut self, target: &Nodes, force: bool) -> Result {
         if self.is_dry_run() {
             return self.simulate_node_event(NodeEvent::Stop, target);
         }

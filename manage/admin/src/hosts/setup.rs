@@ -39,7 +39,7 @@ impl Session {
     /// Creates a cluster, and returns its corosync.conf. All checks run before the first change.
     ///
     /// With [`ConfFile::Detached`](crate::ConfFile::Detached), only writes that file.
-    pub fn set_up_cluster(&mut self, request: &SetupRequest) -> Result<Document> {
+    pub(crate) fn set_up_cluster(&mut self, request: &SetupRequest) -> Result<Document> {
         let known = self.host().known_hosts()?;
         if self.host().conf_file.is_detached() {
             let conf = self.new_conf(request, &known)?;

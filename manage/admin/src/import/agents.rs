@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
+use action::Action;
 use cib::Element;
 use cib::secrets::PrivateParameters;
 use client::agents::Agents;
@@ -40,13 +41,13 @@ fn services(agents: &Agents) -> BTreeSet<String> {
 /// all names, because a resource can inherit its agent or its parameters from another step.
 pub(super) fn mark_private(plan: &mut Plan, lookup: impl Fn(&AgentName) -> PrivateParameters) {
     let named_by = |step: &Step| match step {
-        Step::CreateResource(request) => {
-            let default = || AgentName::parse(&format!("ocf:heartbeat:{}", request.agent));
-            Vec::from_iter(AgentName::parse(&request.agent).or_else(default))
-        }
-        Step::CreateFenceDevice(request) => {
-            vec![AgentName::stonith(request.agent.trim_start_matches("stonith:"))]
-        }
+        Step::Action { action: Action::ResourceCreate(create), .. } => match create.fence_agent() {
+            Some(agent) => vec![AgentName::stonith(agent)],
+            None => {
+                let default = || AgentName::parse(&format!("ocf:heartbeat:{}", create.agent));
+                Vec::from_iter(AgentName::parse(&create.agent).or_else(default))
+            }
+        },
         Step::AddXml { element, .. } => {
             let all = element.descendants().chain([element]);
             all.filter(|one| one.get("class").is_some()).map(AgentName::of).collect()

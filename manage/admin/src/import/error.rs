@@ -96,10 +96,6 @@ pub enum StepError {
     Invalid { violations: Vec<String> },
     #[error(transparent)]
     Director(#[from] DirectorError),
-    #[error("'{id}' is a fence device")]
-    FenceDevice { id: String },
-    #[error("'{id}' is not a fence device")]
-    NotFenceDevice { id: String },
     #[error("Unable to find a resource: {id}")]
     NoPrimitive { id: String },
     /// The import step is valid, but `pcs` would misread the command line that is printed for it.

@@ -2,12 +2,12 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use action::Action;
 use cib::Element;
-use import::{Constraint, Step};
+use import::Step;
 use pcs::agent::AgentName;
 use pcs::metadata::AgentSource;
 use pcs::nvset;
-use pcs::stonith::level::Target;
 
 /// Attributes whose values are ids of other elements.
 const REFERENCES: [&str; 7] =
@@ -37,42 +37,44 @@ impl Key {
 
     /// Returns the index keys of the CIB elements that an import step reads or changes.
     pub(super) fn of_step(step: &Step) -> Vec<Self> {
-        let ids = step.references().into_iter().chain(step.created_id());
+        let ids = step.references().into_iter().chain(step.created_id()).chain(step.node());
         let mut keys: Vec<Self> = ids.map(Self::id).collect();
-        match step {
+        let values = |options: &action::Options| {
+            Vec::from_iter(options.iter().map(|(_, value)| Self::id(value)))
+        };
+        if let Step::AddXml { element, .. } = step {
+            keys.extend(Self::needed_by(element));
+        }
+        match step.action() {
             // Treat each option value as a possible ID, because a value such as that of
             // `remote-node` can name another element.
-            Step::CreateResource(request) | Step::CreateFenceDevice(request) => {
-                let options = request.parameters.iter().chain(&request.meta);
-                keys.extend(options.map(|(_, value)| Self::id(value)));
+            Some(Action::ResourceCreate(create)) => {
+                keys.extend([&create.parameters, &create.meta].map(values).concat())
             }
-            Step::SetMeta { meta, .. } => {
-                keys.extend(meta.iter().map(|(_, value)| Self::id(value)))
-            }
+            Some(Action::ResourceMeta(set)) => keys.extend(values(&set.meta)),
             // Look up the node name as an ID too, because a remote node is defined by a resource of
             // that name.
-            Step::CreateConstraint(
-                Constraint::Location { node, .. } | Constraint::Avoid { node, .. },
-            )
-            | Step::AddFencingLevel { target: Target::Node(node), .. }
-            | Step::ConfigureNode { node, .. } => keys.push(Self::id(node)),
-            Step::CreateConstraint(Constraint::Prefer { scores, .. }) => {
-                keys.extend(scores.iter().map(|(node, _)| Self::id(node)));
+            Some(Action::Location(location)) => keys.push(Self::id(&location.node)),
+            Some(Action::LocationScores(all)) => {
+                keys.extend(all.scores.iter().map(|(node, _)| Self::id(node)))
             }
-            Step::CreateAclSubject { id, .. } => keys.push(Self::id(id)),
-            Step::CreateClone { resource, .. } => {
-                keys.extend([
-                    Self::MemberOf(resource.clone()),
-                    Self::ReferenceTo(resource.clone()),
-                ]);
+            Some(Action::FenceLevelAdd(add)) => keys.push(Self::id(&add.target)),
+            Some(Action::AclCreate(create)) => keys.push(Self::id(&create.name)),
+            Some(Action::ResourceClone(clone)) => {
+                keys.extend(
+                    [Self::MemberOf, Self::ReferenceTo].map(|key| key(clone.resource.clone())),
+                );
             }
-            Step::AddToGroup { members, .. } => {
-                keys.extend(members.iter().cloned().map(Self::ReferenceTo));
+            Some(Action::GroupAdd(add)) => {
+                keys.extend(add.resources.iter().cloned().map(Self::ReferenceTo))
             }
-            Step::CreateDirector { address, .. } => {
-                keys.extend(pcs::director::virtual_ip(address).map(Self::Address));
+            Some(Action::DirectorCreate(create)) => {
+                let ips = create
+                    .addresses
+                    .iter()
+                    .filter_map(|address| pcs::director::virtual_ip(address));
+                keys.extend(ips.map(Self::Address));
             }
-            Step::AddXml { element, .. } => keys.extend(Self::needed_by(element)),
             _ => {}
         }
         keys

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use import::CommandLine;
+use action::syntax::CommandLine;
 
 use super::error::AgentFinding;
 

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use action::Action;
 use cib::Element;
 use director::Synchronisation;
-use import::{CONNECTIONS_AGENT, HostStep, OptionSection, Plan, PlannedStep, Step};
+use import::{CONNECTIONS_AGENT, Plan, PlannedStep, Scope, Step};
 use pcs::stonith::level::Target;
 
 /// A step, or a part of one, that the import leaves out on purpose.
@@ -72,7 +73,7 @@ pub(super) fn select(
             };
             skipped.push(SkippedStep { step, reason });
         };
-        let step = planned.step.clone();
+        let mut step = planned.step.clone();
         if checks_kernel
             && step.agent() == Some(CONNECTIONS_AGENT)
             && let Err(error) = Synchronisation::check_available()
@@ -80,56 +81,60 @@ pub(super) fn select(
             skip(step, SkipReason::NoConnectionSync { cause: error.to_string() });
             continue;
         }
-        match step {
-            Step::Hosts(_) => {}
-            // Skip the settings of a node that the CIB does not list. A CIB file may have no nodes
-            // yet.
-            Step::ConfigureNode { ref node, .. }
-                if !nodes.iter().any(|known| known.uname == *node) =>
-            {
-                skip(step, SkipReason::UnknownNode);
+        // A CIB file may have no nodes yet.
+        if step.node().is_some_and(|node| nodes.iter().all(|known| known.uname != node)) {
+            skip(step, SkipReason::UnknownNode);
+        } else if step.scope() == Scope::Cluster {
+            let is_own = |section: &str, name: &str| {
+                has_resources
+                    || is_set(cib, section, name)
+                    || (can_fence && name == "stonith-enabled")
+            };
+            let mut own = step.clone();
+            if retain_options(&mut own, is_own) {
+                skip(own, SkipReason::OwnSettings);
             }
-            Step::SetOptions { section, options } => {
-                let (kept, changed): (Vec<_>, Vec<_>) =
-                    options.into_iter().partition(|(name, _)| {
-                        has_resources
-                            || is_set(cib, section, name)
-                            || (can_fence && name == "stonith-enabled")
-                    });
-                if !kept.is_empty() {
-                    skip(Step::SetOptions { section, options: kept }, SkipReason::OwnSettings);
-                }
-                if !changed.is_empty() {
-                    selected.push((index, Step::SetOptions { section, options: changed }));
-                }
+            if retain_options(&mut step, |section, name| !is_own(section, name)) {
+                selected.push((index, step));
             }
-            step => selected.push((index, step)),
+        } else if step.scope() == Scope::Service {
+            selected.push((index, step));
         }
     }
     (selected, skipped)
 }
 
+/// Keeps those cluster-wide options of a step whose section and name `keeps` accepts. Returns `true`
+/// if one is left.
+fn retain_options(step: &mut Step, keeps: impl Fn(&str, &str) -> bool) -> bool {
+    step.cluster_options().is_some_and(|(section, options)| {
+        options.retain(|(name, _)| keeps(section, name));
+        !options.is_empty()
+    })
+}
+
 /// Returns `true` if a CIB section sets the option `name`.
-fn is_set(cib: &Element, section: OptionSection, name: &str) -> bool {
-    let section = cib.at(&["configuration", section.element_name()]);
+fn is_set(cib: &Element, section: &str, name: &str) -> bool {
+    let section = cib.at(&["configuration", section]);
     let mut all = section.into_iter().flat_map(Element::descendants);
     all.any(|pair| pair.name() == "nvpair" && pair.get("name") == Some(name))
 }
 
 /// Returns the initial CIB of the cluster that an import would create.
 pub(super) fn new_cluster(plan: &Plan) -> Element {
-    let steps = || plan.steps.iter().map(|planned| &planned.step);
+    let steps = || plan.steps.iter().filter_map(|planned| planned.step.action());
     let members = steps().find_map(|step| match step {
-        Step::Hosts(HostStep::SetUp { nodes, .. }) => {
-            Some(nodes.iter().map(|node| &node.name).collect())
-        }
+        Action::ClusterSetup(setup) => Some(setup.nodes.iter().cloned().collect()),
         _ => None,
     });
     // If the import does not create the cluster itself, take the node names from the targets of the
     // fencing levels.
-    let names: BTreeSet<&String> = members.unwrap_or_else(|| {
+    let names: BTreeSet<String> = members.unwrap_or_else(|| {
         let targets = steps().filter_map(|step| match step {
-            Step::AddFencingLevel { target: Target::Node(name), .. } => Some(name),
+            Action::FenceLevelAdd(add) => match Target::parse(&add.target) {
+                Ok(Target::Node(name)) => Some(name),
+                _ => None,
+            },
             _ => None,
         });
         targets.collect()

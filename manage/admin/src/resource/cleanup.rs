@@ -8,18 +8,18 @@ use crate::{Error, Result, Session};
 
 /// A request to forget operations. A field that is `None` selects everything.
 #[derive(Clone, Debug, Default)]
-pub struct CleanupRequest {
-    pub resource: Option<String>,
-    pub node: Option<String>,
-    pub operation: Option<String>,
-    pub interval_ms: Option<u64>,
+pub(crate) struct CleanupRequest {
+    pub(crate) resource: Option<String>,
+    pub(crate) node: Option<String>,
+    pub(crate) operation: Option<String>,
+    pub(crate) interval_ms: Option<u64>,
     /// `true` to forget successful operations too, so that the resource is probed again.
-    pub refresh: bool,
+    pub(crate) refresh: bool,
 }
 
 impl Session {
     /// Forgets failures, as `pcs resource cleanup` does, or histories, as `refresh` does.
-    pub fn clean_up(&mut self, request: &CleanupRequest) -> Result {
+    pub(crate) fn clean_up(&mut self, request: &CleanupRequest) -> Result {
         let (resource, node) = (request.resource.as_deref(), request.node.as_deref());
         if let Some(id) = resource {
             let cib = self.configuration()?;

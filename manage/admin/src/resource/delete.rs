@@ -10,18 +10,18 @@ use crate::progress::TemporaryChange;
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 
 #[derive(Clone, Debug)]
-pub struct DeleteRequest {
-    pub ids: Vec<String>,
+pub(crate) struct DeleteRequest {
+    pub(crate) ids: Vec<String>,
     /// The kind of all `ids`: ordinary resources or fence devices.
-    pub kind: Kind,
+    pub(crate) kind: Kind,
     /// `true` to delete the resources without waiting for them to stop. The cluster then stops them
     /// as orphans.
-    pub force: bool,
+    pub(crate) force: bool,
 }
 
 impl Session {
     /// Stops resources, and then removes them with all references to them.
-    pub fn delete_resources(&mut self, request: &DeleteRequest) -> Result {
+    pub(crate) fn delete_resources(&mut self, request: &DeleteRequest) -> Result {
         let &DeleteRequest { ref ids, kind, force } = request;
         let cib = self.configuration()?;
         let unknown: Vec<String> =
@@ -56,15 +56,10 @@ impl Session {
         self.stop_and_then(ids, |session| session.change(delete))
     }
 
-    /// Disables resources in the running cluster, and waits until they have stopped.
+    /// Disables resources in the running cluster, waits until they have stopped, and then runs
+    /// `delete`. If either fails, the error or a warning names the resources that are left disabled.
     ///
     /// If the user interrupts the wait, the resources are enabled again.
-    pub fn stop_for_deletion(&mut self, ids: &[String]) -> Result {
-        self.stop_and_then(ids, |_| Ok(()))
-    }
-
-    /// Stops resources as [`Self::stop_for_deletion`] does, and then runs `delete`. If either fails,
-    /// the error or a warning names the resources that are left disabled.
     fn stop_and_then(
         &mut self,
         ids: &[String],

@@ -21,6 +21,8 @@ pub enum ResourceError {
     NoDestination { id: String, node: Option<String>, promoted: bool },
     #[error("Unable to move resource '{0}'; {location} ('pcs resource explain {0}' says why)", location.resource)]
     NotMoved { location: Location },
+    #[error("unable to find a resource/clone/group: {}", ids.join(", "))]
+    RelocateUnknown { ids: Vec<String>, similar: Vec<String> },
     #[error("not on their optimal nodes: {}; 'pcs resource explain' says why", quoted(ids))]
     NotRelocated { ids: Vec<String> },
     /// The resource was active on a node that is lost and not fenced yet.
@@ -91,7 +93,7 @@ impl ResourceError {
             Self::MoveUnknown { similar, .. }
             | Self::CleanupUnknown { similar, .. }
             | Self::RestartUnknown { similar, .. } => similar.as_slice(),
-            Self::DeleteUnknown { similar, .. } => similar,
+            Self::DeleteUnknown { similar, .. } | Self::RelocateUnknown { similar, .. } => similar,
             _ => &[],
         }
     }

@@ -3,43 +3,32 @@
 mod cleanup;
 mod delete;
 mod error;
-mod kind;
 mod leftover;
+mod lifetime;
 mod location;
 mod moves;
 mod relocate;
 mod restart;
 
 use pcs::nvset::Pairs;
-use pcs::resource::{create, update};
+use pcs::resource::Kind;
 use status::facts;
 
-pub use cleanup::CleanupRequest;
-pub use delete::DeleteRequest;
+pub(crate) use cleanup::CleanupRequest;
+pub(crate) use delete::DeleteRequest;
 pub use error::ResourceError;
-pub use kind::Kind;
+pub(crate) use lifetime::Lifetime;
 pub use location::Location;
-pub use moves::{MoveOutcome, MoveRequest};
+pub use moves::MoveOutcome;
+pub(crate) use moves::MoveRequest;
 pub use restart::{RestartRequest, RestartScope, RestartTimeout};
 
 use crate::progress::ConfigWarning;
 use crate::{Progress, Result, Session};
 
 impl Session {
-    /// Adds a resource to the configuration. Does not wait for its start.
-    pub fn create_resource(&mut self, request: &create::Request) -> Result {
-        self.change(|env| create::create(env, request))
-    }
-
-    /// Changes the parameters, meta attributes or operations of a resource.
-    pub fn update_resource(&mut self, request: &update::Request) -> Result {
-        self.check_director_update(&request.id, &request.parameters, request.force)?;
-        self.change(|env| update::update(env, request))?;
-        self.warn_of_node_address(&request.id, &request.parameters)
-    }
-
     /// Warns if `parameters` give an IP address resource the address of a node.
-    pub fn warn_of_node_address(&mut self, id: &str, parameters: &Pairs) -> Result {
+    pub(crate) fn warn_of_node_address(&mut self, id: &str, parameters: &Pairs) -> Result {
         // Return early without an `ip` parameter, so that most resources avoid a second read of the
         // configuration.
         if pcs::nvset::get(parameters, "ip").is_none() {

@@ -12,15 +12,15 @@ use crate::progress::TemporaryChange;
 use crate::{Progress, Result, Session};
 
 #[derive(Clone, Debug)]
-pub struct MoveRequest {
-    pub resource: String,
+pub(crate) struct MoveRequest {
+    pub(crate) resource: String,
     /// The destination, or `None` for any node other than the current one.
-    pub node: Option<String>,
+    pub(crate) node: Option<String>,
     /// `true` to move only the promoted role.
-    pub promoted: bool,
+    pub(crate) promoted: bool,
     /// The timeout for each wait for the cluster: once after the move constraint is added, and once
     /// after it is removed.
-    pub timeout: Duration,
+    pub(crate) timeout: Duration,
 }
 
 /// The result of a successful move.
@@ -49,7 +49,7 @@ impl Session {
     /// Moves a resource, and waits until the cluster is idle.
     ///
     /// The constraint that causes the move is removed again, also after a timeout or an interrupt.
-    pub fn move_resource(&mut self, request: &MoveRequest) -> Result<MoveOutcome> {
+    pub(crate) fn move_resource(&mut self, request: &MoveRequest) -> Result<MoveOutcome> {
         let (id, promoted) = (&request.resource, request.promoted);
         let cib = self.cib()?;
         if pcs::resource::find(&cib, id).is_none() {

@@ -13,17 +13,27 @@ impl Session {
     /// Returns the current and the optimal node of the given resources, or of all if `ids` is empty.
     pub fn preferences(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
         let cib = plan::upgrade(self.cib()?)?;
+        let unknown: Vec<String> =
+            ids.iter().filter(|id| pcs::resource::find(&cib, id).is_none()).cloned().collect();
+        if !unknown.is_empty() {
+            let similar = unknown.iter().filter_map(|id| pcs::resource::near(&cib, id)).collect();
+            return Err(ResourceError::RelocateUnknown { ids: unknown, similar }.into());
+        }
         let (now, options) = status::clock::scheduler();
         Ok(relocate::preferences(&cib, ids, now, &options))
     }
 
     /// Returns the current and the optimal node of each resource that is not on its optimal node.
-    pub fn misplaced(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
+    pub(crate) fn misplaced(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
         Ok(self.preferences(ids)?.into_iter().filter(Preference::needs_move).collect())
     }
 
     /// Moves resources to their optimal nodes with temporary constraints, and returns those that moved.
-    pub fn relocate(&mut self, ids: &[String], timeout: Duration) -> Result<Vec<Preference>> {
+    pub(crate) fn relocate(
+        &mut self,
+        ids: &[String],
+        timeout: Duration,
+    ) -> Result<Vec<Preference>> {
         let moving = self.misplaced(ids)?;
         if moving.is_empty() {
             if let Some(dry_run) = self.dry_run() {

@@ -1,10 +1,9 @@
 //! Imports crmsh ACL roles, users and groups.
 
-use pcs::acl::Permission;
+use action::{AclCreate, AclPermission, AclRoleCreate};
 
 use super::objects::Object;
 use crate::plan::Plan;
-use crate::step::Step;
 
 const RIGHTS: [&str; 3] = ["read", "write", "deny"];
 
@@ -21,7 +20,7 @@ pub(super) fn user(object: &Object, plan: &mut Plan) {
         roles.map(|word| word.trim_start_matches("role:").to_owned()).collect()
     };
     let is_group = object.kind == "acl_group";
-    plan.push(Step::CreateAclSubject { id: id.to_owned(), is_group, roles });
+    plan.push(AclCreate { name: id.to_owned(), is_group, roles });
 }
 
 /// Imports `role R read xpath:"…" write ref:ID …`.
@@ -38,11 +37,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
             return;
         }
         let (kind, subject) = what.split_once(':').unwrap_or((what, ""));
-        let permission = |scope: &str, target: String| Permission {
-            kind: right.clone(),
-            scope: scope.to_owned(),
-            target,
-        };
+        let permission = |scope: &str, target: String| AclPermission::new(&right, scope, &target);
         let set = |set: &str| {
             let (id, name) = subject.split_once(':').unwrap_or((subject, ""));
             let name =
@@ -81,5 +76,5 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
         };
         permissions.push(permission("xpath", path));
     }
-    plan.push(Step::CreateAclRole { id: id.to_owned(), permissions });
+    plan.push(AclRoleCreate { role: id.to_owned(), description: None, permissions });
 }

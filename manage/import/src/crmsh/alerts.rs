@@ -1,11 +1,11 @@
 //! Imports crmsh alerts and their recipients.
 
-use pcs::alert::AlertSettings;
+use action::{AlertCreate, RecipientAdd};
 
 use super::objects::Object;
 use super::words::pair;
 use crate::plan::Plan;
-use crate::step::{Step, pairs};
+use crate::step::{Step, options};
 
 /// An alert, or one of its recipients.
 #[derive(Debug, Default)]
@@ -13,13 +13,6 @@ struct Target<'a> {
     recipient: Option<&'a str>,
     options: Vec<(&'a str, &'a str)>,
     meta: Vec<(&'a str, &'a str)>,
-}
-
-impl Target<'_> {
-    fn settings(self, options: &[(&str, &str)]) -> AlertSettings {
-        let options = pairs(options.iter().copied());
-        AlertSettings { options, parameters: pairs(self.options), meta: pairs(self.meta) }
-    }
 }
 
 /// Imports
@@ -52,13 +45,15 @@ pub(super) fn create(object: &Object, plan: &mut Plan) {
         }
     }
     for (number, target) in targets.into_iter().enumerate() {
-        match target.recipient {
-            Some(name) => {
-                let settings = target.settings(&[("value", name)]);
-                plan.push(Step::AddRecipient { alert: id.to_owned(), number, settings });
+        let (alert, options, meta) = (id.to_owned(), options(target.options), options(target.meta));
+        match target.recipient.map(str::to_owned) {
+            value @ Some(_) => {
+                let recipient = RecipientAdd { alert, value, options, meta, ..Default::default() };
+                plan.push(Step::recipient(number, recipient));
             }
             None if number == 0 => {
-                plan.push(Step::CreateAlert(target.settings(&[("path", path), ("id", id)])));
+                let (alert, path) = (Some(alert), Some(path.to_owned()));
+                plan.push(AlertCreate { alert, path, description: None, options, meta });
             }
             None => plan.not_understood(&object.place, "'to' must be followed by a recipient"),
         }

@@ -1,14 +1,14 @@
 //! Imports crmsh location, colocation, order and ticket constraints.
 
-use pcs::constraint::location::{RuleOptions, Subject};
-use pcs::constraint::set::SetArguments;
+use action::{Action, ColocationSet, Location, OrderSet, ResourceSet, TicketDependency, TicketSet};
+use pcs::constraint::location::Subject;
 
 use super::groups::Groups;
 use super::objects::Object;
 use super::rules;
 use super::words::{pair, role, score};
 use crate::plan::Plan;
-use crate::step::{Constraint, SetKind, pairs, quote};
+use crate::step::{constraint, pairs, quote};
 
 /// A resource set whose members share a role or an action.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -89,8 +89,16 @@ fn as_pair(sets: &[Set]) -> Option<[(&str, &str); 2]> {
     all.try_into().ok()
 }
 
+/// The kind of a constraint with resource sets.
+#[derive(Clone, Copy, Debug)]
+enum SetKind {
+    Colocation,
+    Order,
+    Ticket,
+}
+
 /// Returns a constraint with resource sets.
-fn with_sets(kind: SetKind, sets: &[Set], options: Vec<(&str, &str)>) -> Constraint {
+fn with_sets(kind: SetKind, sets: &[Set], options: Vec<(&str, &str)>) -> Action {
     let convert = |set: &Set| {
         let mark = match kind {
             SetKind::Order => ("action", set.mark.as_str()),
@@ -101,12 +109,17 @@ fn with_sets(kind: SetKind, sets: &[Set], options: Vec<(&str, &str)>) -> Constra
             (set.bracket == Some('[')).then_some(("require-all", "false")),
             set.bracket.map(|_| ("sequential", "false")),
         ];
-        SetArguments {
+        ResourceSet {
             resources: set.resources.clone(),
-            options: pairs(options.into_iter().flatten()),
+            options: options.into_iter().flatten().collect(),
         }
     };
-    Constraint::Sets { kind, sets: sets.iter().map(convert).collect(), options: pairs(options) }
+    let (sets, options) = (sets.iter().map(convert).collect(), options.into_iter().collect());
+    match kind {
+        SetKind::Colocation => ColocationSet { sets, score: None, options }.into(),
+        SetKind::Order => OrderSet { sets, options }.into(),
+        SetKind::Ticket => TicketSet { sets, options }.into(),
+    }
 }
 
 /// Converts the `ROLE` part of `RESOURCE:ROLE` to its current spelling. Returns `None` if it is
@@ -124,11 +137,12 @@ fn colocation(object: &Object, plan: &mut Plan) {
     let (sets, mut options) = sets(object.words.iter().skip(2));
     options.splice(..0, [("score", score.as_str()), ("id", object.word(0))]);
     plan.push(match as_pair(&sets) {
-        Some([(first, first_mark), (second, second_mark)]) => Constraint::colocation(
+        Some([(first, first_mark), (second, second_mark)]) => constraint::colocation(
             (marked_role(first_mark), first),
             (marked_role(second_mark), second),
             &options,
-        ),
+        )
+        .into(),
         None => with_sets(SetKind::Colocation, &sets, options),
     });
 }
@@ -162,7 +176,7 @@ fn order(object: &Object, groups: &Groups<'_>, plan: &mut Plan) {
             let first_action = if first_action.is_empty() { "start" } else { first_action };
             // As in the schema, the second action defaults to the first.
             let second_action = if second_action.is_empty() { first_action } else { second_action };
-            Constraint::order([first_action, first], [second_action, second], &options)
+            constraint::order([first_action, first], [second_action, second], &options).into()
         }
         None => with_sets(SetKind::Order, &sets, options),
     });
@@ -173,12 +187,12 @@ fn ticket(object: &Object, plan: &mut Plan) {
     let (sets, mut options) = sets(object.words.iter().skip(2));
     options.insert(0, ("id", object.word(0)));
     plan.push(match sets.as_slice() {
-        [set] if set.resources.len() == 1 => Constraint::Ticket {
+        [set] if set.resources.len() == 1 => Action::from(TicketDependency {
             ticket: ticket.to_owned(),
             role: marked_role(&set.mark).map(str::to_owned),
             resource: set.resources[0].clone(),
-            options: pairs(options),
-        },
+            options: pairs(options).into(),
+        }),
         sets => {
             options.insert(0, ("ticket", ticket));
             with_sets(SetKind::Ticket, sets, options)
@@ -238,16 +252,17 @@ fn location(object: &Object, plan: &mut Plan) {
             return;
         };
         let has_role = options.iter().any(|(name, _)| *name == "role");
-        let (subject, mut options) = (subject.clone(), pairs(options.iter().copied()));
+        let mut options = pairs(options.iter().copied());
         // Write a constraint that has a role as a rule on `#uname`, because pcs supports roles only
         // in location rules.
-        plan.push(if has_role {
+        if has_role {
             options.push(("score".to_owned(), score));
-            let options = RuleOptions { constraint_id: Some(id), rule_id: None, options };
-            Constraint::Rule { subject, options, expression: format!("#uname eq {node}") }
+            plan.push(rules::constraint(subject, (id, None), options, format!("#uname eq {node}")));
         } else {
-            Constraint::Location { id, subject, node: node.to_owned(), score, options }
-        });
+            let (resource, is_pattern) = rules::resource(subject);
+            let (id, node, options) = (Some(id), node.to_owned(), options.into());
+            plan.push(Location { resource, is_pattern, node, score, id, options });
+        }
     }
 }
 

@@ -1,14 +1,14 @@
 //! Imports crmsh fence devices and fencing levels.
 
-use pcs::nvset::{self, Pairs};
-use pcs::stonith::level::Target;
+use action::{Action, FenceLevelAdd};
+use pcs::nvset::Pairs;
 
 use super::objects::Object;
 use super::resources::Primitive;
 use super::words::pair;
 use crate::plan::Plan;
 use crate::service::milliseconds;
-use crate::step::{NewResource, OptionSection, Step};
+use crate::step::{NewResource, Step};
 
 /// Pairs of old and new parameter names. An empty new name means that there is no equivalent.
 type Renamed = &'static [(&'static str, &'static str)];
@@ -87,18 +87,22 @@ pub(super) fn report_missing_device(plan: &mut Plan) {
     let mut enabled_at = None;
     for planned in &plan.steps {
         match &planned.step {
-            Step::CreateFenceDevice(_) => return,
+            Step::Action { action: Action::ResourceCreate(create), .. }
+                if create.fence_agent().is_some() =>
+            {
+                return;
+            }
             Step::AddXml { element, .. }
                 if element.descendants().any(|inner| inner.get("class") == Some("stonith")) =>
             {
                 return;
             }
-            Step::SetOptions { section: OptionSection::Properties, options } => {
-                let timeout = nvset::get(options, "stonith-watchdog-timeout");
+            Step::Action { action: Action::ClusterProperties(set), .. } => {
+                let timeout = set.properties.get("stonith-watchdog-timeout");
                 if timeout.is_some_and(|timeout| milliseconds(timeout, 1_000.0) != Some(0)) {
                     return;
                 }
-                if let Some(value) = nvset::get(options, "stonith-enabled") {
+                if let Some(value) = set.properties.get("stonith-enabled") {
                     enabled_at = model::is_true(value).then(|| planned.place.clone());
                 }
             }
@@ -115,14 +119,13 @@ pub(super) fn report_missing_device(plan: &mut Plan) {
 /// Imports `fencing_topology [NODE:] f1,f2 f3 …`. In this example, level 1 is `f1` and `f2`, and
 /// level 2 is `f3`.
 pub(super) fn levels(object: &Object, plan: &mut Plan) {
-    let mut target = Target::Pattern(".*".to_owned());
-    let mut level = 0;
+    let mut target = "regexp%.*".to_owned();
+    let mut level = 0_u32;
     for word in &object.words {
         if let Some(name) = word.strip_suffix(':') {
-            let attribute =
-                |(name, value): (&str, &str)| Target::Attribute(name.to_owned(), value.to_owned());
+            let attribute = |(name, value): (&str, &str)| format!("attrib%{name}={value}");
             target = match name.split_once(['=', ':']) {
-                Some(("pattern", pattern)) => Target::Pattern(pattern.to_owned()),
+                Some(("pattern", pattern)) => format!("regexp%{pattern}"),
                 Some(("attr", text)) => {
                     let Some(pair) = pair(text) else {
                         let text = format!("expected ATTRIBUTE=VALUE, but found '{word}'");
@@ -132,14 +135,15 @@ pub(super) fn levels(object: &Object, plan: &mut Plan) {
                     attribute(pair)
                 }
                 Some(pair) => attribute(pair),
-                None => Target::Node(name.to_owned()),
+                None if name.contains('%') => format!("node%{name}"),
+                None => name.to_owned(),
             };
             level = 0;
             continue;
         }
         level += 1;
         let devices = word.split(',').map(str::to_owned).collect();
-        plan.push(Step::AddFencingLevel { index: level, target: target.clone(), devices });
+        plan.push(FenceLevelAdd { level: level.into(), target: target.clone(), devices, id: None });
     }
     if level == 0 {
         plan.not_understood(

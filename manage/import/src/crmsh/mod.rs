@@ -17,9 +17,11 @@ mod xml;
 
 use std::collections::BTreeSet;
 
+use action::{NodeAttributes, NodeStandby, NodeUtilization, TagCreate};
+
 use crate::file::{File, Format};
 use crate::plan::Plan;
-use crate::step::{NodeSetting, Step, pairs, quote};
+use crate::step::quote;
 use objects::Object;
 use words::{is_label, pair};
 
@@ -52,7 +54,7 @@ pub(crate) fn import(files: &[File], plan: &mut Plan) {
             let members = members.filter(|member| seen.insert(*member));
             let members = members.flat_map(|member| devices.replacements(member));
             let members = members.map(str::to_owned).collect();
-            plan.push(Step::CreateTag { id: id.to_owned(), members });
+            plan.push(TagCreate { tag: id.to_owned(), resources: members });
         });
         let (clones, groups) = (clones::Clones::of(&objects), groups::Groups::of(&objects));
         let tags = tags::Tags::of(&objects);
@@ -92,18 +94,21 @@ fn node(object: &Object, plan: &mut Plan) {
         );
         plan.to_do(&object.place, text);
     }
-    let step = |setting| Step::ConfigureNode { node: name.to_owned(), setting };
-    let mut setting: fn(_) -> NodeSetting = NodeSetting::Attributes;
+    let mut is_utilization = false;
     for word in words {
+        let node = name.to_owned();
         match pair(word) {
-            None if word == "attributes" => setting = NodeSetting::Attributes,
-            None if word == "utilization" => setting = NodeSetting::Utilization,
+            None if word == "attributes" => is_utilization = false,
+            None if word == "utilization" => is_utilization = true,
             Some(("standby", value)) => {
                 if ["on", "true", "yes", "y", "1"].contains(&value.to_lowercase().as_str()) {
-                    plan.push(step(NodeSetting::Standby));
+                    plan.push(NodeStandby::of(node));
                 }
             }
-            Some(pair) => plan.push(step(setting(pairs([pair])))),
+            Some(pair) if is_utilization => {
+                plan.push(NodeUtilization { node, utilization: [pair].into() })
+            }
+            Some(pair) => plan.push(NodeAttributes { node, attributes: [pair].into() }),
             None => plan.not_understood(&object.place, format!("'{word}' has no value")),
         }
     }

@@ -2,16 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use action::{
+    BundleCreate, GroupAdd, Options, ResourceClone, ResourceDescribe, ResourceMeta,
+    ResourceUtilization,
+};
 use pcs::nvset::Pairs;
-use pcs::resource::bundle;
-use pcs::resource::create::{Request, Target};
 
 use super::fencing;
 use super::objects::Object;
 use super::words::{pair, role};
 use crate::plan::Plan;
 use crate::remark::SourceLocation;
-use crate::step::{NewResource, Step, pairs, quote};
+use crate::step::{NewResource, pairs, quote};
 
 /// The operation options that pcs supports.
 const OPERATION: [&str; 10] = [
@@ -77,9 +79,13 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         if members.is_empty() {
             continue;
         }
-        plan.push(Step::AddToGroup { group: object.word(0).to_owned(), members });
+        plan.push(GroupAdd {
+            group: object.word(0).to_owned(),
+            resources: members,
+            ..Default::default()
+        });
         if !meta.is_empty() {
-            plan.push(Step::SetMeta { resource: object.word(0).to_owned(), meta });
+            plan.push(ResourceMeta { resource: object.word(0).to_owned(), meta: meta.into() });
         }
         describe(object, plan);
     }
@@ -97,7 +103,12 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
         let is_promotable = object.kind != "clone"
             || meta.iter().any(|(name, value)| name == "promotable" && value == "true");
         meta.retain(|(name, _)| name != "promotable");
-        plan.push(Step::CreateClone { id, resource, is_promotable, meta });
+        plan.push(ResourceClone {
+            resource,
+            id: Some(id),
+            promotable: is_promotable,
+            meta: meta.into(),
+        });
         describe(object, plan);
     }
 }
@@ -107,7 +118,10 @@ pub(super) fn create(objects: &[Object], plan: &mut Plan) {
 fn describe(object: &Object, plan: &mut Plan) {
     let text = object.words.iter().find_map(|word| word.strip_prefix("description="));
     if let Some(text) = text {
-        plan.push(Step::SetDescription { id: object.word(0).to_owned(), text: text.to_owned() });
+        plan.push(ResourceDescribe {
+            resource: object.word(0).to_owned(),
+            description: text.to_owned(),
+        });
     }
 }
 
@@ -324,25 +338,25 @@ impl Primitive {
                 if options.is_empty() { pairs([("interval", "0")]) } else { options.clone() };
             resource = resource.operation(name, options);
         }
-        let mut request = Request {
-            meta: self.meta.clone(),
-            no_advised_operations: true,
-            ..resource.into_request()
-        };
-        if fence_agent.is_some() {
-            if let Some(bundle) = bundle {
+        resource.action.meta = self.meta.clone().into();
+        resource.action.no_default_operations = true;
+        match (fence_agent, bundle) {
+            (Some(_), Some(bundle)) => {
                 let text =
                     format!("the fence device '{}' cannot be in the bundle '{bundle}'", self.id);
                 plan.not_understood(&self.place, text);
             }
-            plan.push(Step::CreateFenceDevice(request));
-        } else {
-            request.target =
-                bundle.cloned().map_or(Target::Alone, |bundle| Target::Bundle { bundle });
-            plan.push(Step::CreateResource(request));
+            _ => resource.action.bundle = bundle.cloned(),
         }
+        if fence_agent.is_some() {
+            resource.action.agent.insert_str(0, "stonith:");
+        }
+        plan.push(resource);
         if let Some(description) = &self.description {
-            plan.push(Step::SetDescription { id: self.id.clone(), text: description.clone() });
+            plan.push(ResourceDescribe {
+                resource: self.id.clone(),
+                description: description.clone(),
+            });
         }
         let has_monitor = self.operations.iter().any(|(name, _)| name == "monitor");
         if !has_monitor && fence_agent.is_none() {
@@ -356,7 +370,7 @@ impl Primitive {
         }
         if !self.utilization.is_empty() {
             let (resource, values) = (self.id.clone(), self.utilization.clone());
-            plan.push(Step::SetUtilization { resource, values });
+            plan.push(ResourceUtilization { resource, utilization: values.into() });
         }
     }
 }
@@ -378,7 +392,7 @@ fn monitor(object: &Object, plan: &mut Plan) -> (String, Pairs) {
 fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
     plan.at(&object.place);
     let id = object.word(0);
-    let mut request = bundle::Request::default();
+    let mut request = BundleCreate { bundle: id.to_owned(), ..Default::default() };
     let (mut section, mut inside) = ("", None);
     let mut words = object.words.iter().skip(1);
     while let Some(word) = words.next() {
@@ -388,11 +402,11 @@ fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
                 section = "container";
             }
             "port-mapping" => {
-                request.ports.push(Pairs::new());
+                request.ports.push(Options::default());
                 section = word;
             }
             "storage-mapping" => {
-                request.storage.push(Pairs::new());
+                request.storage.push(Options::default());
                 section = word;
             }
             "network" | "meta" => section = word,
@@ -424,6 +438,6 @@ fn bundle(object: &Object, plan: &mut Plan) -> Option<(String, String)> {
     }
     request.ports.retain(|map| !map.is_empty());
     request.storage.retain(|map| !map.is_empty());
-    plan.push(Step::CreateBundle { id: id.to_owned(), request });
+    plan.push(request);
     inside.map(|primitive| (primitive, id.to_owned()))
 }

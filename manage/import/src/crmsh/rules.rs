@@ -1,11 +1,37 @@
 //! Converts crmsh rules to pcs syntax.
 
-use pcs::constraint::location::{RuleOptions, Subject};
+use action::LocationRule;
+use pcs::constraint::location::Subject;
+use pcs::nvset::Pairs;
 
 use super::objects::Object;
 use super::words::{role, score};
 use crate::plan::Plan;
-use crate::step::{Constraint, pairs};
+use crate::step::pairs;
+
+/// Returns the id or the pattern of a subject, and `true` for a pattern.
+pub(super) fn resource(subject: &Subject) -> (String, bool) {
+    let (Subject::Resource(text) | Subject::Pattern(text)) = subject;
+    (text.clone(), matches!(subject, Subject::Pattern(_)))
+}
+
+/// Returns a location constraint with its id, and a rule with an optional id.
+pub(super) fn constraint(
+    subject: &Subject,
+    (id, rule_id): (String, Option<String>),
+    options: Pairs,
+    rule: String,
+) -> LocationRule {
+    let (resource, is_pattern) = resource(subject);
+    let ids = pairs([("constraint-id", id)].into_iter().chain(rule_id.map(|id| ("id", id))));
+    LocationRule {
+        resource,
+        is_pattern,
+        rule,
+        score: None,
+        options: [ids, options].concat().into(),
+    }
+}
 
 /// Creates one location constraint for each rule of a crmsh location.
 pub(super) fn location(
@@ -41,10 +67,7 @@ pub(super) fn location(
         }
         let rest: Vec<&str> = rest.collect();
         match expression(&rest) {
-            Some(expression) => {
-                let options = RuleOptions { constraint_id: Some(id), rule_id, options };
-                plan.push(Constraint::Rule { subject: subject.clone(), options, expression });
-            }
+            Some(expression) => plan.push(constraint(subject, (id, rule_id), options, expression)),
             None => {
                 let text = format!("the rule '{}' is not understood", rest.join(" "));
                 plan.not_understood(&object.place, text);

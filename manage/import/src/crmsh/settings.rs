@@ -1,11 +1,20 @@
 //! Imports crmsh cluster properties, resource defaults and operation defaults.
 
+use action::{ClusterProperties, OperationDefaults, ResourceDefaults};
 use cib::upgrade::{OptionUpgrade, option_upgrade};
 
 use super::objects::Object;
 use super::words::{is_label, pair};
 use crate::plan::Plan;
-use crate::step::{OptionSection, Step, pairs};
+use crate::step::options;
+
+/// A set of cluster-wide options.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum OptionSection {
+    Properties,
+    ResourceDefaults,
+    OperationDefaults,
+}
 
 /// The properties that the cluster sets by itself.
 const CLUSTER_MANAGED: [&str; 7] = [
@@ -55,10 +64,13 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
         OptionSection::ResourceDefaults,
         OptionSection::OperationDefaults,
     ] {
-        let options = settings.iter().filter(|(of, ..)| *of == section);
-        let options = pairs(options.map(|(_, name, value)| (*name, *value)));
-        if !options.is_empty() {
-            plan.push(Step::SetOptions { section, options });
+        let own = settings.iter().filter(|(of, ..)| *of == section);
+        let meta = options(own.map(|(_, name, value)| (*name, *value)));
+        match section {
+            _ if meta.is_empty() => {}
+            OptionSection::Properties => plan.push(ClusterProperties { properties: meta }),
+            OptionSection::ResourceDefaults => plan.push(ResourceDefaults { meta }),
+            OptionSection::OperationDefaults => plan.push(OperationDefaults { meta }),
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::file::{File, Format, Names};
 use crate::plan::Plan;
 use crate::remark::RemarkKind;
 use crate::service::{self, Mail};
-use crate::step::{Constraint, NewResource, Step};
+use crate::step::{NewResource, Step, constraint};
 use ha_cf::HaCf;
 use scripts::ImportContext;
 
@@ -172,13 +172,13 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
         plan.push(resource.monitored_with([("timeout", "60s")]).in_clone());
         for group in groups {
             plan.push(if is_group {
-                Constraint::rule(
+                constraint::rule(
                     group,
                     &[("score", &PER_HOST.to_string())],
                     &format!("{attribute} gt 0"),
                 )
             } else {
-                Constraint::rule(
+                constraint::rule(
                     group,
                     &[("score-attribute", &attribute)],
                     &format!("defined {attribute}"),
@@ -190,12 +190,12 @@ fn add_ping_resources(settings: &HaCf, groups: &[String], plan: &mut Plan) {
 
 /// Adds a location constraint for the node named in haresources.
 fn prefer(group: &str, node: &str, plan: &mut Plan) {
-    plan.push(Constraint::prefer(group, node, PREFERENCE));
+    plan.push(constraint::prefer(group, node, PREFERENCE));
 }
 
 /// Adds a location constraint that prefers `node` for the promoted instance of a clone.
 fn prefer_promotion(clone: &str, node: &str, plan: &mut Plan) {
-    plan.push(Constraint::rule(
+    plan.push(constraint::rule(
         clone,
         &[("role", "Promoted"), ("score", PREFERENCE)],
         &format!("#uname eq {node}"),

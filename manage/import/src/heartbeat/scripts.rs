@@ -7,7 +7,7 @@ use super::{prefer, prefer_promotion};
 use crate::file::File;
 use crate::plan::Plan;
 use crate::service::{self, Address, Mail, is_ip, prefix};
-use crate::step::{Constraint, NewResource, quote};
+use crate::step::{NewResource, constraint, quote};
 
 /// The state shared by all lines of haresources during the import.
 #[derive(Debug)]
@@ -100,8 +100,8 @@ pub(super) fn create(
         return promoted.pop();
     }
     for clone in &promoted {
-        plan.push(Constraint::together((None, &group), (Some("Promoted"), clone)));
-        plan.push(Constraint::order(["promote", clone], ["start", &group], &[]));
+        plan.push(constraint::together((None, &group), (Some("Promoted"), clone)));
+        plan.push(constraint::order(["promote", clone], ["start", &group], &[]));
         if line.resources.first().is_some_and(|first| first.script != "drbddisk") {
             let text = "the whole group starts after DRBD is promoted, including the resources \
                 listed before DRBD";

@@ -6,6 +6,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use action::LocationScores;
+
 use super::checks::{Checks, Source};
 use super::commands::{NOTIFY_KEYS, Notifications};
 use super::groups::Group;
@@ -15,7 +17,7 @@ use super::values::{NodeValue, for_all_nodes, join};
 use crate::plan::Plan;
 use crate::remark::SourceLocation;
 use crate::service;
-use crate::step::{Constraint, NewResource, pairs};
+use crate::step::{NewResource, constraint, options};
 
 /// The stickiness that emulates `nopreempt`. It exceeds any difference between priorities.
 const STICKINESS: u32 = 1_000;
@@ -146,7 +148,7 @@ impl TrackEffect {
 }
 
 fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
-    plan.push(Constraint::rule(group, &[(option, score)], when));
+    plan.push(constraint::rule(group, &[(option, score)], when));
 }
 
 /// Adds an optional order constraint, so that `then` waits for `first` only if both are scheduled
@@ -154,7 +156,7 @@ fn rule(group: &str, option: &str, score: &str, when: &str, plan: &mut Plan) {
 fn order(first: [&str; 2], then: [&str; 2], is_symmetrical: bool, plan: &mut Plan) {
     let mut options = vec![("kind", "Optional")];
     options.extend((!is_symmetrical).then_some(("symmetrical", "false")));
-    plan.push(Constraint::order(first, then, &options));
+    plan.push(constraint::order(first, then, &options));
 }
 
 /// Creates the checks, rules and notify scripts of the group `id`. `nodes` lists all nodes that
@@ -198,7 +200,11 @@ pub(super) fn create(
         });
         let scores: BTreeMap<&str, String> = scores.collect();
         if !scores.is_empty() {
-            plan.push(Constraint::Prefer { resource: id.to_owned(), scores: pairs(scores) });
+            plan.push(LocationScores {
+                resource: id.to_owned(),
+                scores: options(scores),
+                ..Default::default()
+            });
         }
     } else {
         create_agents(id, group, &sides, plan);
@@ -239,7 +245,7 @@ fn report_nodes(
     for node in
         nodes.iter().filter(|node| named.as_ref().is_some_and(|named| !named.contains(node)))
     {
-        plan.push(Constraint::Avoid { resource: id.to_owned(), node: node.clone() });
+        plan.push(LocationScores { avoid: true, ..constraint::prefer(id, node, "INFINITY") });
         let text = format!(
             "the file of {node} does not have '{}', so that instance never runs on {node}",
             sides[0].instance.name
@@ -335,13 +341,13 @@ fn create_agent(
         rule(group, "score", "-INFINITY", &format!("not_defined {attribute}"), plan);
         rule(group, "score-attribute", &attribute, &format!("defined {attribute}"), plan);
     }
-    plan.push(Constraint::together((Some("Promoted"), &clone), (None, group)));
+    plan.push(constraint::together((Some("Promoted"), &clone), (None, group)));
     for check in check_clones(sides) {
         order(["start", &check], ["start", &clone], true, plan);
     }
     order(["start", &clone], ["start", group], false, plan);
     order(["stop", group], ["demote", &clone], false, plan);
-    plan.push(Constraint::order(
+    plan.push(constraint::order(
         ["start", group],
         ["promote", &clone],
         &[("symmetrical", "false")],

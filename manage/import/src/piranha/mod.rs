@@ -9,7 +9,7 @@ use crate::balancer::{Check, Server, VirtualServer, copy_connections};
 use crate::file::{File, Format, Names, base_name};
 use crate::plan::Plan;
 use crate::service::{self, Address, duration, endpoint, milliseconds, prefix};
-use crate::step::{Constraint, quote};
+use crate::step::{constraint, quote};
 use blocks::Block;
 
 /// The location score for Piranha's `primary` node. It is lower than `STICKINESS`, so resources do
@@ -77,7 +77,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
         }
         service::set_stickiness(&group, STICKINESS, plan);
         if let Some(node) = primary {
-            plan.push(Constraint::prefer(&group, &node, PREFERENCE));
+            plan.push(constraint::prefer(&group, &node, PREFERENCE));
         }
     }
 }

@@ -1,158 +1,34 @@
-//! The typed requests that an import produces.
+//! The steps that an import produces: actions, and XML that no action can express.
 
-mod command_line;
-mod constraint;
+pub(crate) mod constraint;
 mod resource;
-mod view;
 
+use action::syntax::CommandLine;
+pub(crate) use action::syntax::quote_word as quote;
+use action::{Action, Class, ClusterProperties, Options, RecipientAdd, ResourceSet};
 use cib::Element;
-use pcs::acl::Permission;
-use pcs::alert::AlertSettings;
-use pcs::cluster::setup::NewNode;
 use pcs::nvset::Pairs;
-use pcs::resource::bundle;
-use pcs::resource::create::{self, Target};
-use pcs::stonith::level;
 
-pub use command_line::CommandLine;
-pub(crate) use command_line::{has_secret, quote};
-pub use constraint::{Constraint, SetKind};
 pub(crate) use resource::NewResource;
 
 /// The resource agent that copies IPVS connections between load balancing nodes.
 pub const CONNECTIONS_AGENT: &str = "ocf:systole:connections";
 
-/// One configuration change that an import produces. [`Step::command_line`] returns the equivalent
-/// command.
+/// One change that an import produces. [`Step::command_line`] returns the equivalent command.
 #[derive(Clone, Debug)]
 pub enum Step {
-    Hosts(HostStep),
-    SetOptions {
-        section: OptionSection,
-        options: Pairs,
-    },
-    CreateResource(create::Request),
-    CreateFenceDevice(create::Request),
-    CreateBundle {
-        id: String,
-        request: bundle::Request,
-    },
-    CreateDirector {
-        id: String,
-        address: String,
-        servers: Vec<String>,
-        options: Pairs,
-    },
-    /// Appends resources to a group, which is created if it does not exist.
-    AddToGroup {
-        group: String,
-        members: Vec<String>,
-    },
-    CreateClone {
-        id: String,
-        resource: String,
-        is_promotable: bool,
-        meta: Pairs,
-    },
-    SetMeta {
-        resource: String,
-        meta: Pairs,
+    Action {
+        action: Action,
+        /// `true` if the action is valid only with `--force`.
+        force: bool,
+        /// The number among the steps about the same element. It keeps the names of their shell
+        /// variables apart.
+        number: Option<usize>,
     },
     /// Appends an `instance_attributes` element to a primitive.
-    AddParameterSet {
-        resource: String,
-        set: Element,
-    },
-    SetUtilization {
-        resource: String,
-        values: Pairs,
-    },
-    SetDescription {
-        id: String,
-        text: String,
-    },
-    CreateConstraint(Constraint),
-    AddFencingLevel {
-        index: usize,
-        target: level::Target,
-        devices: Vec<String>,
-    },
-    ConfigureNode {
-        node: String,
-        setting: NodeSetting,
-    },
-    CreateTag {
-        id: String,
-        members: Vec<String>,
-    },
-    CreateAclRole {
-        id: String,
-        permissions: Vec<Permission>,
-    },
-    /// Assigns ACL roles to a new user or group.
-    CreateAclSubject {
-        id: String,
-        is_group: bool,
-        roles: Vec<String>,
-    },
-    CreateAlert(AlertSettings),
-    /// Adds a recipient to an alert. `number` counts that alert's recipients from 1.
-    AddRecipient {
-        alert: String,
-        number: usize,
-        settings: AlertSettings,
-    },
+    AddParameterSet { resource: String, set: Element },
     /// Appends an element to a section of the configuration. `text` is the element's source text.
-    AddXml {
-        section: &'static str,
-        element: Element,
-        text: String,
-    },
-}
-
-/// A step that creates the cluster on its hosts, such as authenticating, setting up or starting.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum HostStep {
-    /// Authenticates to hosts. A host without an address is reached by its name.
-    Authenticate {
-        hosts: Vec<(String, Option<String>)>,
-    },
-    SetUp {
-        name: String,
-        nodes: Vec<NewNode>,
-        token_ms: Option<u64>,
-    },
-    /// Starts the cluster on all nodes, and waits until they are online.
-    Start,
-    /// Makes the cluster start at boot on all nodes.
-    Enable,
-}
-
-/// A set of cluster-wide options.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OptionSection {
-    Properties,
-    ResourceDefaults,
-    OperationDefaults,
-}
-
-impl OptionSection {
-    /// Returns the name of the CIB element that holds the options.
-    pub fn element_name(self) -> &'static str {
-        match self {
-            Self::Properties => "crm_config",
-            Self::ResourceDefaults => "rsc_defaults",
-            Self::OperationDefaults => "op_defaults",
-        }
-    }
-}
-
-/// A change of one node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NodeSetting {
-    Standby,
-    Attributes(Pairs),
-    Utilization(Pairs),
+    AddXml { section: &'static str, element: Element, text: String },
 }
 
 /// The part of the cluster setup that an import step changes.
@@ -166,29 +42,21 @@ pub enum Scope {
     Service,
 }
 
-impl From<Constraint> for Step {
-    fn from(constraint: Constraint) -> Self {
-        Self::CreateConstraint(constraint)
-    }
-}
-
-impl From<HostStep> for Step {
-    fn from(step: HostStep) -> Self {
-        Self::Hosts(step)
-    }
-}
-
-impl From<NewResource> for Step {
-    fn from(resource: NewResource) -> Self {
-        Self::CreateResource(resource.into_request())
+impl<A: Into<Action>> From<A> for Step {
+    fn from(action: A) -> Self {
+        Self::Action { action: action.into(), force: false, number: None }
     }
 }
 
 impl Step {
     /// Creates a step that sets one cluster property.
     pub(crate) fn property(name: &str, value: impl Into<String>) -> Self {
-        let options = vec![(name.to_owned(), value.into())];
-        Self::SetOptions { section: OptionSection::Properties, options }
+        ClusterProperties { properties: [(name, value)].into() }.into()
+    }
+
+    /// Creates the step for an alert's recipient. `number` counts its recipients from 1.
+    pub(crate) fn recipient(number: usize, recipient: RecipientAdd) -> Self {
+        Self::Action { action: recipient.into(), force: false, number: Some(number) }
     }
 
     /// Creates a step that overrides a parameter of a primitive on one node. `id` is the id of the
@@ -215,109 +83,173 @@ impl Step {
         Self::AddParameterSet { resource: resource.to_owned(), set }
     }
 
+    pub fn action(&self) -> Option<&Action> {
+        if let Self::Action { action, .. } = self { Some(action) } else { None }
+    }
+
+    /// Returns the name of the CIB's section and the options, if the step sets cluster-wide options.
+    pub fn cluster_options(&mut self) -> Option<(&'static str, &mut Options)> {
+        let Self::Action { action, .. } = self else { return None };
+        match action {
+            Action::ClusterProperties(set) => Some(("crm_config", &mut set.properties)),
+            Action::ResourceDefaults(set) => Some(("rsc_defaults", &mut set.meta)),
+            Action::OperationDefaults(set) => Some(("op_defaults", &mut set.meta)),
+            _ => None,
+        }
+    }
+
     pub fn scope(&self) -> Scope {
-        match self {
-            Self::Hosts(_) => Scope::Hosts,
-            Self::SetOptions { .. } => Scope::Cluster,
+        match self.action() {
+            Some(action) if action.class() == Class::Hosts => Scope::Hosts,
+            Some(
+                Action::ClusterProperties(_)
+                | Action::ResourceDefaults(_)
+                | Action::OperationDefaults(_),
+            ) => Scope::Cluster,
             _ => Scope::Service,
+        }
+    }
+
+    /// Returns the command that has the same effect as the step.
+    pub fn command_line(&self) -> CommandLine {
+        match self {
+            Self::Action { action, force, number } => {
+                let subject = self.subject().unwrap_or_default();
+                let subject =
+                    number.map_or(subject.to_owned(), |number| format!("{subject}_{number}"));
+                action
+                    .command_line(&Element::default(), false)
+                    .about(&subject)
+                    .flag("--force", *force)
+            }
+            Self::AddParameterSet { resource, set } => {
+                let change = Element::new("primitive").with("id", resource).with_child(set.clone());
+                let command = CommandLine::new("cibadmin", "--modify --scope resources");
+                command.about(resource).xml("--xml-text", &change, &change.to_xml_compact())
+            }
+            Self::AddXml { section, element, text } => {
+                let command = CommandLine::new("cibadmin", &format!("--create --scope {section}"));
+                command.about("xml").xml("--xml-text", element, text)
+            }
+        }
+    }
+
+    /// Returns the name with which the shell variables of the step's secrets begin.
+    fn subject(&self) -> Option<&str> {
+        match self.action()? {
+            Action::ClusterProperties(_) => Some("crm_config"),
+            Action::ResourceDefaults(_) => Some("rsc_defaults"),
+            Action::OperationDefaults(_) => Some("op_defaults"),
+            Action::AlertCreate(create) => create.alert.as_deref(),
+            _ => self.created_id().or(self.node()).or_else(|| self.references().first().copied()),
+        }
+    }
+
+    /// Returns the node whose settings the step changes.
+    pub fn node(&self) -> Option<&str> {
+        match self.action()? {
+            Action::NodeStandby(standby) => standby.node.first().map(String::as_str),
+            Action::NodeAttributes(set) => Some(&set.node),
+            Action::NodeUtilization(set) => Some(&set.node),
+            _ => None,
         }
     }
 
     /// Returns the agent of the resource that the step creates.
     pub fn agent(&self) -> Option<&str> {
-        match self {
-            Self::CreateResource(request) => Some(&request.agent),
-            _ => None,
-        }
+        if let Action::ResourceCreate(create) = self.action()? { Some(&create.agent) } else { None }
     }
 
     /// Returns the group that the step adds a resource to.
     pub(crate) fn group(&self) -> Option<&str> {
-        match self {
-            Self::AddToGroup { group, .. }
-            | Self::CreateResource(create::Request {
-                target: Target::Group { group, .. }, ..
-            }) => Some(group),
+        match self.action()? {
+            Action::GroupAdd(add) => Some(&add.group),
+            Action::ResourceCreate(create) => create.group.as_deref(),
             _ => None,
         }
     }
 
     /// Returns the id of the resource or tag that the step creates.
     pub fn created_id(&self) -> Option<&str> {
-        match self {
-            Self::CreateResource(request) | Self::CreateFenceDevice(request) => Some(&request.id),
-            Self::CreateBundle { id, .. }
-            | Self::CreateDirector { id, .. }
-            | Self::CreateClone { id, .. }
-            | Self::CreateTag { id, .. } => Some(id),
+        match self.action()? {
+            Action::ResourceCreate(create) => Some(&create.resource),
+            Action::BundleCreate(create) => Some(&create.bundle),
+            Action::DirectorCreate(create) => Some(&create.director),
+            Action::ResourceClone(clone) => clone.id.as_deref(),
+            Action::TagCreate(create) => Some(&create.tag),
             _ => None,
         }
     }
 
     /// Returns the ids of the elements that the step changes or refers to.
     pub fn references(&self) -> Vec<&str> {
-        let ids: Vec<&String> = match self {
-            Self::CreateResource(request) => match &request.target {
-                Target::Group { group: id, .. } | Target::Bundle { bundle: id } => vec![id],
-                Target::Alone | Target::Clone { .. } => Vec::new(),
-            },
-            Self::AddToGroup { group, members } => std::iter::once(group).chain(members).collect(),
-            Self::CreateClone { resource: id, .. }
-            | Self::SetMeta { resource: id, .. }
-            | Self::AddParameterSet { resource: id, .. }
-            | Self::SetUtilization { resource: id, .. }
-            | Self::SetDescription { id, .. }
-            | Self::AddRecipient { alert: id, .. } => vec![id],
-            Self::CreateConstraint(constraint) => constraint.resources(),
-            Self::AddFencingLevel { devices: ids, .. }
-            | Self::CreateTag { members: ids, .. }
-            | Self::CreateAclSubject { roles: ids, .. } => ids.iter().collect(),
-            Self::CreateAclRole { permissions, .. } => {
-                let by_id = permissions.iter().filter(|permission| permission.scope == "id");
-                by_id.map(|permission| &permission.target).collect()
+        fn members(sets: &[ResourceSet]) -> Vec<&String> {
+            sets.iter().flat_map(|set| &set.resources).collect()
+        }
+        let action = match self {
+            Self::Action { action, .. } => action,
+            Self::AddParameterSet { resource, .. } => return vec![resource],
+            Self::AddXml { .. } => return Vec::new(),
+        };
+        let ids: Vec<&String> = match action {
+            Action::ResourceCreate(create) => create.group.iter().chain(&create.bundle).collect(),
+            Action::GroupAdd(add) => std::iter::once(&add.group).chain(&add.resources).collect(),
+            Action::ResourceClone(clone) => vec![&clone.resource],
+            Action::ResourceMeta(set) => vec![&set.resource],
+            Action::ResourceUtilization(set) => vec![&set.resource],
+            Action::ResourceDescribe(set) => vec![&set.resource],
+            Action::RecipientAdd(add) => vec![&add.alert],
+            Action::Location(one) if !one.is_pattern => vec![&one.resource],
+            Action::LocationRule(one) if !one.is_pattern => vec![&one.resource],
+            Action::LocationScores(one) => vec![&one.resource],
+            Action::TicketDependency(one) => vec![&one.resource],
+            Action::Colocation(one) => vec![&one.resource, &one.with],
+            Action::Order(one) => vec![&one.first, &one.then],
+            Action::ColocationSet(one) => members(&one.sets),
+            Action::OrderSet(one) => members(&one.sets),
+            Action::TicketSet(one) => members(&one.sets),
+            Action::FenceLevelAdd(add) => add.devices.iter().collect(),
+            Action::TagCreate(create) => create.resources.iter().collect(),
+            Action::AclCreate(create) => create.roles.iter().collect(),
+            Action::AclRoleCreate(create) => {
+                let by_id = create.permissions.iter().filter(|one| one.scope_type() == "id");
+                by_id.map(|permission| &permission.scope).collect()
             }
-            Self::Hosts(_)
-            | Self::SetOptions { .. }
-            | Self::CreateFenceDevice(_)
-            | Self::CreateBundle { .. }
-            | Self::CreateDirector { .. }
-            | Self::ConfigureNode { .. }
-            | Self::CreateAlert(_)
-            | Self::AddXml { .. } => Vec::new(),
+            _ => Vec::new(),
         };
         ids.into_iter().map(String::as_str).collect()
     }
 
     /// Returns the step's option lists. A name may occur only once in each.
-    pub(crate) fn option_lists(&mut self) -> Vec<&mut Pairs> {
-        match self {
-            Self::CreateResource(request) | Self::CreateFenceDevice(request) => {
-                let lists = [&mut request.parameters, &mut request.meta];
-                lists.into_iter().chain(&mut request.operations).collect()
+    pub(crate) fn option_lists(&mut self) -> Vec<&mut Options> {
+        if self.scope() == Scope::Cluster {
+            return Vec::from_iter(self.cluster_options().map(|(_, options)| options));
+        }
+        let Self::Action { action, .. } = self else { return Vec::new() };
+        match action {
+            Action::ResourceCreate(create) => {
+                let operations = create.operations.iter_mut().map(|one| &mut one.options);
+                [&mut create.parameters, &mut create.meta].into_iter().chain(operations).collect()
             }
-            Self::CreateBundle { request, .. } => {
-                let lists = [&mut request.container, &mut request.network, &mut request.meta];
-                lists.into_iter().chain(&mut request.ports).chain(&mut request.storage).collect()
+            Action::BundleCreate(create) => {
+                let lists = [&mut create.container, &mut create.network, &mut create.meta];
+                lists.into_iter().chain(&mut create.ports).chain(&mut create.storage).collect()
             }
-            Self::SetOptions { options, .. }
-            | Self::CreateDirector { options, .. }
-            | Self::CreateClone { meta: options, .. }
-            | Self::SetMeta { meta: options, .. }
-            | Self::SetUtilization { values: options, .. } => vec![options],
-            Self::CreateConstraint(constraint) => constraint.option_lists(),
-            Self::CreateAlert(settings) | Self::AddRecipient { settings, .. } => {
-                vec![&mut settings.parameters, &mut settings.meta]
-            }
-            Self::Hosts(_)
-            | Self::AddToGroup { .. }
-            | Self::AddParameterSet { .. }
-            | Self::SetDescription { .. }
-            | Self::AddFencingLevel { .. }
-            | Self::ConfigureNode { .. }
-            | Self::CreateTag { .. }
-            | Self::CreateAclRole { .. }
-            | Self::CreateAclSubject { .. }
-            | Self::AddXml { .. } => Vec::new(),
+            Action::AlertCreate(create) => vec![&mut create.options, &mut create.meta],
+            Action::RecipientAdd(add) => vec![&mut add.options, &mut add.meta],
+            Action::DirectorCreate(create) => vec![&mut create.options],
+            Action::ResourceClone(clone) => vec![&mut clone.meta],
+            Action::ResourceMeta(set) => vec![&mut set.meta],
+            Action::ResourceUtilization(set) => vec![&mut set.utilization],
+            Action::Location(one) => vec![&mut one.options],
+            Action::LocationRule(one) => vec![&mut one.options],
+            Action::Colocation(one) => vec![&mut one.options],
+            Action::Order(one) => vec![&mut one.options],
+            Action::TicketDependency(one) => vec![&mut one.options],
+            Action::ColocationSet(one) => vec![&mut one.options],
+            Action::OrderSet(one) => vec![&mut one.options],
+            Action::TicketSet(one) => vec![&mut one.options],
+            _ => Vec::new(),
         }
     }
 }
@@ -327,4 +259,16 @@ pub(crate) fn pairs<N: Into<String>, V: Into<String>>(
     options: impl IntoIterator<Item = (N, V)>,
 ) -> Pairs {
     options.into_iter().map(|(name, value)| (name.into(), value.into())).collect()
+}
+
+/// Like [`pairs`], for a field of an action.
+pub(crate) fn options<N: Into<String>, V: Into<String>>(
+    pairs: impl IntoIterator<Item = (N, V)>,
+) -> Options {
+    pairs.into_iter().collect()
+}
+
+/// Returns `true` if a command line or URL contains a password.
+pub(crate) fn has_secret(line: &str) -> bool {
+    model::secret::mask("", line, false) != line
 }

@@ -1,18 +1,25 @@
-//! A builder for the request that creates a resource.
+//! A builder for the step that creates a resource.
 
-use pcs::resource::create::{Request, Target};
-use pcs::resource::group::InsertPosition;
+use action::{NewClone, Operation, ResourceCreate};
+
+use super::{Step, options};
 
 /// The monitor interval for resources that the imported configuration did not monitor.
 const MONITOR_INTERVAL: &str = "10s";
 
 /// A resource to create.
 #[derive(Clone, Debug)]
-pub(crate) struct NewResource(Request);
+pub(crate) struct NewResource {
+    pub(crate) action: ResourceCreate,
+    force: bool,
+}
 
 impl NewResource {
     pub(crate) fn new(id: impl Into<String>, agent: impl Into<String>) -> Self {
-        Self(Request { id: id.into(), agent: agent.into(), ..Request::default() })
+        let (resource, agent) = (id.into(), agent.into());
+        let action =
+            ResourceCreate { resource, agent, skip_validation: true, ..Default::default() };
+        Self { action, force: false }
     }
 
     pub(crate) fn parameter(self, name: &str, value: impl Into<String>) -> Self {
@@ -23,19 +30,16 @@ impl NewResource {
         mut self,
         parameters: impl IntoIterator<Item = (N, V)>,
     ) -> Self {
-        let parameters = parameters.into_iter().map(|(name, value)| (name.into(), value.into()));
-        self.0.parameters.extend(parameters);
+        self.action.parameters.append(&mut options(parameters));
         self
     }
 
     pub(crate) fn operation<N: Into<String>, V: Into<String>>(
         mut self,
         name: &str,
-        options: impl IntoIterator<Item = (N, V)>,
+        pairs: impl IntoIterator<Item = (N, V)>,
     ) -> Self {
-        let mut operation = vec![("name".to_owned(), name.to_owned())];
-        operation.extend(options.into_iter().map(|(name, value)| (name.into(), value.into())));
-        self.0.operations.push(operation);
+        self.action.operations.push(Operation { name: name.to_owned(), options: options(pairs) });
         self
     }
 
@@ -49,29 +53,32 @@ impl NewResource {
         self.operation("monitor", std::iter::once(("interval", MONITOR_INTERVAL)).chain(options))
     }
 
-    /// Makes the request override the errors that `--force` overrides, if `force` is set.
+    /// Makes the step override the errors that `--force` overrides, if `force` is set.
     pub(crate) fn forced_if(self, force: bool) -> Self {
-        Self(Request { force, ..self.0 })
+        Self { force, ..self }
     }
 
     /// Puts the resource at the end of a group.
-    pub(crate) fn in_group(self, group: &str) -> Self {
-        let target = Target::Group { group: group.to_owned(), place: InsertPosition::End };
-        Self(Request { target, ..self.0 })
+    pub(crate) fn in_group(mut self, group: &str) -> Self {
+        self.action.group = Some(group.to_owned());
+        self
     }
 
-    pub(crate) fn in_clone(self) -> Self {
-        Self(Request { target: Target::Clone { id: None, meta: Vec::new() }, ..self.0 })
+    pub(crate) fn in_clone(mut self) -> Self {
+        self.action.clone = Some(NewClone::default());
+        self
     }
 
     /// Puts the resource into a promotable clone with these meta attributes.
-    pub(crate) fn in_promotable_clone(self, meta: &[(&str, &str)]) -> Self {
-        let meta = meta.iter().chain(&[("promotable", "true")]);
-        let meta = meta.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-        Self(Request { target: Target::Clone { id: None, meta }, ..self.0 })
+    pub(crate) fn in_promotable_clone(mut self, meta: &[(&str, &str)]) -> Self {
+        let meta = options(meta.iter().copied().chain([("promotable", "true")]));
+        self.action.clone = Some(NewClone { id: None, meta });
+        self
     }
+}
 
-    pub(crate) fn into_request(self) -> Request {
-        self.0
+impl From<NewResource> for Step {
+    fn from(NewResource { action, force }: NewResource) -> Self {
+        Self::Action { action: action.into(), force, number: None }
     }
 }

@@ -34,8 +34,8 @@ pub fn add(
     for side in [dependent, with] {
         side.role.as_deref().map_or(Ok(()), check_role)?;
     }
-    check_resource(env, &dependent.resource, force)?;
-    check_resource(env, &with.resource, force)?;
+    check_resource(&env.cib, &dependent.resource, force)?;
+    check_resource(&env.cib, &with.resource, force)?;
     let score = nvset::get(typed, "score").or(score).unwrap_or("INFINITY");
     if !options::is_score(score) {
         return Err(Failed::because(Message::InvalidScore { score: score.into() }));

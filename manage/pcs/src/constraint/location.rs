@@ -43,7 +43,7 @@ impl Subject {
 
     fn check(&self, env: &Environment<'_>, force: bool) -> Outcome {
         match self {
-            Self::Resource(id) => check_resource(env, id, force),
+            Self::Resource(id) => check_resource(&env.cib, id, force),
             Self::Pattern(_) => Ok(()),
         }
     }

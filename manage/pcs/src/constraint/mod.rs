@@ -48,12 +48,12 @@ pub fn check_not_empty(typed: &[(String, String)]) -> Outcome {
 }
 
 /// Checks that a resource exists and, unless `force` is set, is not inside a clone or bundle.
-pub fn check_resource(env: &Environment<'_>, id: &str, force: bool) -> Outcome {
-    if resource::find(&env.cib, id).is_none() {
-        let near = resource::near(&env.cib, id);
+pub fn check_resource(cib: &Element, id: &str, force: bool) -> Outcome {
+    if resource::find(cib, id).is_none() {
+        let near = resource::near(cib, id);
         return Err(Failed::because(Message::ResourceNotFound { id: id.into(), near }));
     }
-    match enclosing_clone_or_bundle(&env.cib, id) {
+    match enclosing_clone_or_bundle(cib, id) {
         Some(element) if !force => Err(Failed::because(Message::ConstrainTheWhole {
             id: id.into(),
             kind: resource::kind(element).into(),

@@ -24,10 +24,10 @@ const KINDS: [&str; 3] = ["Mandatory", "Optional", "Serialize"];
 ///
 /// # Errors
 /// Returns an error if a resource cannot be constrained or both are in the same group.
-pub fn check(env: &Environment<'_>, first: &Side, then: &Side, force: bool) -> Outcome {
-    check_resource(env, &first.resource, force)?;
-    check_resource(env, &then.resource, force)?;
-    if in_one_group(&env.cib, &first.resource, &then.resource) {
+pub fn check(cib: &Element, first: &Side, then: &Side, force: bool) -> Outcome {
+    check_resource(cib, &first.resource, force)?;
+    check_resource(cib, &then.resource, force)?;
+    if in_one_group(cib, &first.resource, &then.resource) {
         return Err(Failed::because(Message::OrderInOneGroup));
     }
     Ok(())
@@ -41,7 +41,7 @@ pub fn add(
     typed: &Pairs,
     force: bool,
 ) -> Outcome {
-    check(env, first, then, force)?;
+    check(&env.cib, first, then, force)?;
     super::check_not_empty(typed)?;
     let get = |name: &str| nvset::get(typed, name);
     if let Some(value) = get("symmetrical")

@@ -8,12 +8,15 @@ pub mod create;
 pub mod delete;
 pub mod enable;
 pub mod group;
+mod kind;
 pub mod relations;
 pub mod relocate;
 pub mod safe;
 pub mod update;
 
 use std::borrow::Cow;
+
+pub use kind::Kind;
 
 use cib::Element;
 pub use cib::resources::{RESOURCES, is_resource, members, parent, primitives};

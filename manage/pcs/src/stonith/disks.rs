@@ -11,9 +11,9 @@ pub const PARAMETER: &str = "devices";
 /// A requested change to the list of shared disks that a fence device controls.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiskChange {
-    set: Vec<String>,
-    add: Vec<String>,
-    remove: Vec<String>,
+    pub set: Vec<String>,
+    pub add: Vec<String>,
+    pub remove: Vec<String>,
 }
 
 /// The shared disks of a fence device after a change.

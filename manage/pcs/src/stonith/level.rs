@@ -9,7 +9,7 @@ use crate::environment::Environment;
 use crate::ids;
 use crate::message::Message;
 use crate::options::{self, ValidValues};
-use crate::report::Outcome;
+use crate::report::{Failed, Outcome};
 use crate::resource;
 
 /// The nodes that a fencing level applies to.
@@ -21,6 +21,24 @@ pub enum Target {
     Pattern(String),
     /// The name and value of a node attribute.
     Attribute(String, String),
+}
+
+impl Target {
+    /// Parses `node1`, `%node1`, `node%node1`, `regexp%db.*` or `attrib%rack=r1`.
+    pub fn parse(text: &str) -> Outcome<Self> {
+        let error = match text.split_once('%') {
+            None => return Ok(Self::Node(text.to_owned())),
+            Some(("node" | "", name)) => return Ok(Self::Node(name.to_owned())),
+            Some(("regexp", pattern)) => return Ok(Self::Pattern(pattern.to_owned())),
+            Some(("attrib", text)) => match text.split_once('=') {
+                Some(("", _)) => Message::TargetAttributeMissing { text: text.to_owned() },
+                Some((name, value)) => return Ok(Self::Attribute(name.into(), value.into())),
+                None => Message::TargetValueMissing { text: text.to_owned() },
+            },
+            Some((kind, _)) => Message::InvalidTargetKind { kind: kind.into(), text: text.into() },
+        };
+        Err(Failed::because(error))
+    }
 }
 
 /// A fencing level for one node.

@@ -1,7 +1,8 @@
 //! The routes that plan and apply changes.
 
+use action::Action;
 use admin::ConfigVersion;
-use admin::action::{Action, Change, ChangePlan};
+use admin::action::{Change, ChangePlan};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -64,7 +65,10 @@ pub(super) fn put_configuration(context: &mut Context) -> Result<Reply> {
             .map_err(|_| malformed("body", "The body is not valid UTF-8"))?,
         false => Value::Object(parse_object(&context.body)?).to_string(),
     };
-    run(context, &Change { actions: vec![Action::ClusterApply { configuration }], force: false })
+    run(
+        context,
+        &Change { actions: vec![action::ClusterApply { configuration }.into()], force: false },
+    )
 }
 
 pub(super) fn task(context: &mut Context) -> Result<Reply> {

@@ -3,8 +3,9 @@
 mod plan_view;
 mod task_view;
 
+use action::Action;
 use admin::ConfigVersion;
-use admin::action::{Action, Change, ChangePlan};
+use admin::action::{Change, ChangePlan};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Context;
@@ -94,14 +95,12 @@ fn plan_action(context: &mut Context) -> Result<Reply> {
         .map_err(|_| Failure::new(FailureKind::Malformed, "The action is not known."))?;
     let back = url::local(context.form.text("back")).to_owned();
     let next = match action {
-        Action::ResourceDelete { .. }
-        | Action::ResourceUnclone { .. }
-        | Action::GroupRemove { .. }
+        Action::ResourceDelete(_) | Action::ResourceUnclone(_) | Action::GroupRemove(_)
             if back.starts_with("/resources/") =>
         {
             "/resources".to_owned()
         }
-        Action::NodeRemove { .. } | Action::ClusterDestroy { .. } => "/".to_owned(),
+        Action::NodeRemove(_) | Action::ClusterDestroy(_) => "/".to_owned(),
         _ => back.clone(),
     };
     let change = Change { actions: vec![action], force: context.form.flag("force") };

@@ -6,7 +6,8 @@
 mod field;
 pub(crate) mod pairs;
 
-use admin::action::{Action, Change, FieldError, Options};
+use action::Action;
+use admin::action::{Change, FieldError};
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
 
@@ -17,6 +18,7 @@ use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::reply::{Mode, Page, Reply, Section};
 use crate::ui;
+use crate::values::Options;
 use crate::values::Values;
 
 /// A form at `/forms/NAME`. The query of that address tells it what to work on.

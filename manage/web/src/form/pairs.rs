@@ -1,10 +1,10 @@
 //! The fields for editing a free list of names and values, such as the attributes of a node.
 
-use admin::action::Options;
 use model::secret;
 
 use super::{Field, FieldKind, Group, Input};
 use crate::failure::{Failure, FailureKind, Result};
+use crate::values::Options;
 use crate::values::Values;
 
 /// The prefix of the fields that hold values.

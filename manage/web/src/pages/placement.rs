@@ -1,6 +1,5 @@
 //! The display of what runs where, for the present or for a past moment.
 
-use admin::action::Action;
 use admin::status::ClusterState;
 use maud::{Markup, html};
 use pengine::status::{NodeKind, NodeStatus};
@@ -147,20 +146,20 @@ fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNod
             ui::absent::page_link(context, &node).unwrap_or_else(|| html! {})
         }
         NodeStatus { unclean: true, .. } => html! {
-            (ui::button(context, "Fence", &Action::NodeFence { node: node.clone(), off: false }))
+            (ui::button(context, "Fence", &action::NodeFence { node: node.clone(), off: false }.into()))
             (ui::absent::confirm_button(context, &node))
         },
         NodeStatus { pending: true, .. } => html! {},
         NodeStatus { online: false, .. } => {
-            ui::button(context, "Start", &Action::ClusterStart { nodes: vec![node] })
+            ui::button(context, "Start", &action::ClusterStart::of(vec![node]).into())
         }
         NodeStatus { kind: NodeKind::Arbitrator, .. } => html! {},
         NodeStatus { maintenance: true, .. } => {
-            ui::button(context, "End maintenance", &Action::NodeUnmaintenance { node })
+            ui::button(context, "End maintenance", &action::NodeUnmaintenance::of(node).into())
         }
         NodeStatus { standby: true, .. } => {
-            ui::button(context, "End standby", &Action::NodeUnstandby { node })
+            ui::button(context, "End standby", &action::NodeUnstandby::of(node).into())
         }
-        _ => ui::button(context, "Standby", &Action::NodeStandby { node }),
+        _ => ui::button(context, "Standby", &action::NodeStandby::of(node).into()),
     }
 }

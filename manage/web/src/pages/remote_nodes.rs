@@ -1,6 +1,5 @@
 //! The remote nodes, guest nodes and bundle nodes of the overview and of a node's page.
 
-use admin::action::Action;
 use admin::status::ClusterState;
 use maud::{Markup, html};
 use pengine::status::NodeStatus;
@@ -107,5 +106,9 @@ pub(super) fn restart_button(context: &Context, node: &RemoteNode) -> Markup {
         RemoteKind::Bundle => (format!("Restart {resource} on {host}"), Some(host.clone())),
         RemoteKind::Remote | RemoteKind::Guest => (format!("Restart {resource}"), None),
     };
-    ui::button(context, &label, &Action::ResourceRestart { resource: resource.clone(), node })
+    ui::button(
+        context,
+        &label,
+        &action::ResourceRestart { resource: resource.clone(), node }.into(),
+    )
 }

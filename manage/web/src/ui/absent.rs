@@ -1,6 +1,5 @@
 //! The controls for a node that is not a member.
 
-use admin::action::Action;
 use maud::{Markup, html};
 
 use crate::context::Context;
@@ -26,7 +25,7 @@ pub(crate) fn is_held(context: &Context) -> bool {
 
 /// Renders the button that confirms a node off. A node that runs the cluster gets a link instead.
 pub(crate) fn confirm_button(context: &Context, name: &str) -> Markup {
-    let action = Action::NodeConfirmOff { node: name.to_owned() };
+    let action = action::NodeConfirmOff { node: name.to_owned() }.into();
     page_link(context, name)
         .unwrap_or_else(|| super::button(context, "I made sure it is off", &action))
 }

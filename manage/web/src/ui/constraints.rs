@@ -1,6 +1,5 @@
 //! Constraints in plain words.
 
-use admin::action::Action;
 use cib::Element;
 use cib::secrets::Masking;
 use maud::{Markup, html};
@@ -38,7 +37,7 @@ pub(crate) fn rows<'a>(
 }
 
 pub(crate) fn delete_button(context: &Context, id: &str) -> Markup {
-    super::button(context, "Delete", &Action::ConstraintDelete { id: id.to_owned() })
+    super::button(context, "Delete", &action::ConstraintDelete { id: id.into() }.into())
 }
 
 /// Returns the score of a constraint or a rule. A missing score counts as `INFINITY`.

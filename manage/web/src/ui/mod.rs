@@ -8,7 +8,7 @@ pub(crate) mod problems;
 pub(crate) mod resources;
 mod state;
 
-use admin::action::Action;
+use action::Action;
 use maud::{Markup, html};
 use status::clock;
 use status::time::Time;

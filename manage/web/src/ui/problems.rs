@@ -1,6 +1,5 @@
 //! Problems and their remedies.
 
-use admin::action::Action;
 use maud::{Markup, html};
 use status::problem::{Problem, ProblemKind, Remedy, Severity};
 
@@ -75,7 +74,7 @@ fn quorum_button(context: &Context, kind: ProblemKind) -> Option<Markup> {
     let info = context.known_status()?.state.live.as_ref()?;
     // Without quorum both problems can be listed, and only one gets the button.
     let is_repeated = kind == ProblemKind::LogBlocked && !info.quorate;
-    let action = Action::of_missing_nodes(info).filter(|_| !is_repeated)?;
+    let action = admin::action::of_missing_nodes(info).filter(|_| !is_repeated)?;
     Some(super::button(context, &action.title(), &action))
 }
 
@@ -96,7 +95,7 @@ pub(crate) fn remedies(context: &Context, remedies: &[Remedy]) -> Markup {
 /// Renders the advice of a remedy. It includes the command if no button can run it.
 pub(crate) fn advice(remedy: &Remedy) -> Markup {
     let needs_shell = !remedy.command.is_empty()
-        && Action::of_remedy(remedy).is_none()
+        && admin::action::of_remedy(remedy).is_none()
         && page_of(remedy).is_none();
     html! {
         p.advice {
@@ -111,7 +110,7 @@ pub(crate) fn advice(remedy: &Remedy) -> Markup {
 
 /// Renders the button of a remedy: the plan of its action, or the page that its command would show.
 pub(crate) fn remedy_button(context: &Context, remedy: &Remedy) -> Markup {
-    match (Action::of_remedy(remedy), page_of(remedy)) {
+    match (admin::action::of_remedy(remedy), page_of(remedy)) {
         (Some(action), _) => super::button(context, &action.title(), &action),
         (None, Some((label, address))) if address != context.request.target => {
             html! { a.button href=(address) { (label) } }

@@ -57,7 +57,7 @@ impl Session {
     /// Unless `force` is set, fails if the running nodes could lose quorum by the change, or if
     /// they cannot use the device after an update. An error before corosync.conf is sent leaves the
     /// nodes as they were.
-    pub fn change_quorum_device(
+    pub(crate) fn change_quorum_device(
         &mut self,
         change: &DeviceChange,
         force: bool,

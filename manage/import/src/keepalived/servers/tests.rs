@@ -1,6 +1,6 @@
 //! Tests of converting keepalived's virtual servers to directors.
 
-use crate::{Facts, Source, Step, import};
+use crate::{Facts, Source, import};
 
 /// Imports a keepalived `virtual_server` block with this content. Returns the arguments of the
 /// resulting `pcs director create` command, and the import's messages to the user.
@@ -12,8 +12,10 @@ fn director(content: &str) -> (Vec<String>, String) {
         Source { name: "keepalived.conf".to_owned(), node: None, bytes: text.into_bytes() };
     let plan = import(&[source], &Facts::default());
     let mut steps = plan.steps.iter().map(|planned| &planned.step);
-    let step = steps.find(|step| matches!(step, Step::CreateDirector { .. })).unwrap();
-    (step.command_line().arguments().map(str::to_owned).collect(), plan.remarks_text())
+    let step = steps
+        .find(|step| matches!(step.action(), Some(action::Action::DirectorCreate(_))))
+        .unwrap();
+    (step.command_line().to_words().split_off(1), plan.remarks_text())
 }
 
 fn server(last: u8, check: &str) -> String {

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use admin::action::Action;
+use action::Action;
 
 use super::service::{self, DEFAULT_NAME, NAME_FIELD};
 use crate::context::Context;
@@ -15,7 +15,7 @@ const LIST: &str = "/balancers";
 pub(super) const BALANCER: Form = Form {
     name: "balancer",
     view: balancer_view,
-    submit: |_, input| Ok(submission(super::create_action(&input.values)?)),
+    submit: |_, input| Ok(submission(super::create_action(&input.values)?.into())),
 };
 
 /// The form that adds a server to the load balancer in the query's `director`.
@@ -71,5 +71,8 @@ fn submit_server(context: &mut Context, input: &Input) -> Result<Submission> {
         let invalid = |_| Failure::field("weight", "Enter a number from 0 to 65535");
         server = format!("{server},weight={}", weight.parse::<u16>().map_err(invalid)?);
     }
-    Ok(submission(Action::ServerAdd { director: context.query.required("director")?, server }))
+    Ok(submission(
+        action::ServerAdd { director: context.query.required("director")?, server: server.into() }
+            .into(),
+    ))
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use admin::action::Action;
 use admin::director::{DirectorStatus, ServerState, ServerStatus};
 use director::core::{Forward, VirtualAddress};
 use maud::{Markup, html};
@@ -47,7 +46,7 @@ fn section(
     let more = html! {
         (ui::form_button(context, "Settings", "settings", &[("resource", id)]))
         a.button href=(url::with_query("/history", &[("name", id)])) { "History" }
-        (ui::button(context, "Delete", &Action::DirectorDelete { director: id.to_owned() }))
+        (ui::button(context, "Delete", &action::DirectorDelete { director: id.to_owned() }.into()))
     };
     html! {
         section id={ "balancer-" (id) } {
@@ -178,13 +177,13 @@ fn share(count: u64, total: u64) -> Markup {
 fn buttons(context: &Context, director: &str, status: &ServerStatus) -> Markup {
     let names = || (director.to_owned(), status.server.clone());
     let (label, toggle) = match (status.is_drained, names()) {
-        (true, (director, server)) => ("Enable", Action::ServerEnable { director, server }),
-        (false, (director, server)) => ("Drain", Action::ServerDrain { director, server }),
+        (true, (director, server)) => ("Enable", action::ServerEnable { director, server }.into()),
+        (false, (director, server)) => ("Drain", action::ServerDrain { director, server }.into()),
     };
     let (director, server) = names();
     html! {
         (ui::button(context, label, &toggle))
-        (ui::button(context, "Remove", &Action::ServerRemove { director, server }))
+        (ui::button(context, "Remove", &action::ServerRemove { director, server: server.into() }.into()))
     }
 }
 

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
-use admin::action::{Action, Options};
 use director::core::{Settings, SettingsError, escape};
 
 use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Group, labelled};
+use crate::values::Options;
 use crate::values::Values;
 
 /// The field with the load balancer's ID, and its default.
@@ -66,7 +66,7 @@ pub(crate) fn service_groups() -> Vec<Group> {
 }
 
 /// Converts the values of [`service_groups`] to an action. An error names the wrong field.
-pub(crate) fn create_action(values: &Values) -> Result<Action> {
+pub(crate) fn create_action(values: &Values) -> Result<action::DirectorCreate> {
     let ip = ip_address(values, "addresses")?;
     let port = port(values)?.ok_or_else(|| Failure::field("port", "A value is required"))?;
     let address = SocketAddr::new(ip, port).to_string();
@@ -85,7 +85,12 @@ pub(crate) fn create_action(values: &Values) -> Result<Action> {
     }
     validate(&address, &servers, &options)?;
     let director = values.optional(NAME_FIELD).unwrap_or_else(|| DEFAULT_NAME.to_owned());
-    Ok(Action::DirectorCreate { director, addresses: vec![address], servers, options })
+    Ok(action::DirectorCreate {
+        director,
+        addresses: vec![address],
+        servers,
+        options: options.into(),
+    })
 }
 
 /// Parses a required field as an IP address.

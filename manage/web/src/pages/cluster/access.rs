@@ -1,6 +1,6 @@
 //! The access lists: roles, users and groups, with their forms.
 
-use admin::action::{AclPermission, Action};
+use action::AclPermission;
 use maud::{Markup, html};
 use pcs::acl::{AclView, SubjectView};
 
@@ -31,7 +31,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let switch = ui::button(
         context,
         if is_on { "Switch off" } else { "Switch on" },
-        &Action::ClusterProperties { properties },
+        &action::ClusterProperties { properties }.into(),
     );
     let state = html! {
         @if is_on {
@@ -80,7 +80,7 @@ fn roles(context: &Context, acls: &AclView) -> Markup {
                     @if role.permissions.is_empty() { span.secondary { "None" } }
                 }
                 td.actions {
-                    (ui::button(context, "Delete", &Action::AclRoleDelete { role: role.id.clone() }))
+                    (ui::button(context, "Delete", &action::AclRoleDelete { role: role.id.clone(), ..Default::default() }.into()))
                 }
             }
         }
@@ -97,7 +97,7 @@ fn subjects(context: &Context, acls: &AclView) -> Markup {
         return html! { p.secondary { "No user or group has a role." } };
     }
     let row = |subject: &SubjectView, is_group: bool| {
-        let remove = Action::AclRemove { name: subject.id.clone(), is_group };
+        let remove = action::AclRemove { name: subject.id.clone(), is_group }.into();
         let query = [("name", subject.id.as_str()), ("kind", kind(is_group))];
         html! {
             tr {
@@ -143,13 +143,17 @@ fn submit_role(_: &mut Context, input: &Input) -> Result<Submission> {
     for (kind, _) in KINDS {
         let whole = (input.values.text("base") == kind).then(|| EVERYTHING.to_owned());
         let scopes = whole.into_iter().chain(input.values.lines(kind));
-        permissions.extend(scopes.map(|scope| AclPermission { access: kind.to_owned(), scope }));
+        permissions.extend(scopes.map(|scope| AclPermission {
+            access: kind.to_owned(),
+            scope,
+            scope_type: None,
+        }));
     }
     if permissions.is_empty() {
         return Err(Failure::field("read", "Name at least one part"));
     }
     Ok(Submission {
-        actions: vec![Action::AclRoleCreate { role, permissions }],
+        actions: vec![action::AclRoleCreate { role, permissions, ..Default::default() }.into()],
         next: ACCESS.to_owned(),
     })
 }
@@ -204,13 +208,13 @@ fn submit_assignment(context: &mut Context, input: &Input) -> Result<Submission>
         current_roles(&pcs::acl::view(&context.session.configuration()?), &name, is_group);
     let mut actions = Vec::new();
     if is_edit && current.iter().any(|role| !roles.contains(role)) {
-        actions.push(Action::AclRemove { name: name.clone(), is_group });
+        actions.push(action::AclRemove { name: name.clone(), is_group }.into());
     } else {
         roles.retain(|role| !current.contains(role));
     }
     if roles.is_empty() {
         return Err(Failure::field("roles", format!("{name} already has these roles")));
     }
-    actions.push(Action::AclAssign { name, is_group, roles });
+    actions.push(action::AclAssign { name, is_group, roles }.into());
     Ok(Submission { actions, next: ACCESS.to_owned() })
 }

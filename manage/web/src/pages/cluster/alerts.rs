@@ -1,6 +1,5 @@
 //! The alerts and their recipients, with their forms.
 
-use admin::action::Action;
 use maud::{Markup, html};
 use pcs::alert::{Alert, Select};
 use status::problem::{Problem, Subject};
@@ -77,7 +76,7 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                 }
                 div.buttons {
                     (add)
-                    (ui::button(context, "Delete", &Action::AlertDelete { alert: alert.id.clone() }))
+                    (ui::button(context, "Delete", &action::AlertDelete { alert: alert.id.clone().into() }.into()))
                 }
             }
             dl.facts {
@@ -93,7 +92,7 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                                 " " span.secondary { (pair.name) "=" (pair.value) }
                             }
                         }
-                        @let remove = Action::RecipientDelete { id: recipient.id.clone() };
+                        @let remove = action::RecipientDelete { id: recipient.id.clone().into() }.into();
                         (ui::button(context, "Remove", &remove))
                     }
                 }
@@ -204,8 +203,18 @@ fn submit_alert(context: &mut Context, input: &Input) -> Result<Submission> {
         path @ (MAIL | WEBHOOK | FILE) => (path.to_owned(), Some(input.values.required("value")?)),
         _ => (input.values.required("path")?, input.values.optional("value")),
     };
-    let mut actions = vec![Action::AlertCreate { alert: alert.clone(), path, options }];
-    actions.extend(recipient.map(|value| Action::RecipientAdd { alert, value }));
+    let mut actions = vec![
+        action::AlertCreate {
+            alert: Some(alert.clone()),
+            path: Some(path),
+            options: options.into(),
+            ..Default::default()
+        }
+        .into(),
+    ];
+    actions.extend(recipient.map(|value| {
+        action::RecipientAdd { alert, value: Some(value), ..Default::default() }.into()
+    }));
     Ok(Submission { actions, next: ALERTS.to_owned() })
 }
 
@@ -219,5 +228,10 @@ fn recipient_view(context: &mut Context) -> Result<FormView> {
 
 fn submit_recipient(context: &mut Context, input: &Input) -> Result<Submission> {
     let (alert, value) = (context.query.required("alert")?, input.values.required("value")?);
-    Ok(Submission { actions: vec![Action::RecipientAdd { alert, value }], next: ALERTS.to_owned() })
+    Ok(Submission {
+        actions: vec![
+            action::RecipientAdd { alert, value: Some(value), ..Default::default() }.into(),
+        ],
+        next: ALERTS.to_owned(),
+    })
 }

@@ -1,6 +1,5 @@
 //! The export of the configuration, and the form that applies an export.
 
-use admin::action::Action;
 use maud::html;
 use model::secret::MASK;
 
@@ -97,5 +96,8 @@ fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
         ([], None) => return Err(Failure::field("file", "Choose a file, or paste its text")),
         _ => return Err(Failure::field("file", "Choose only one file")),
     };
-    Ok(Submission { actions: vec![Action::ClusterApply { configuration }], next: "/".to_owned() })
+    Ok(Submission {
+        actions: vec![action::ClusterApply { configuration }.into()],
+        next: "/".to_owned(),
+    })
 }

@@ -1,6 +1,5 @@
 //! All constraints, and the tags with their form.
 
-use admin::action::Action;
 use cib::Element;
 use maud::{Markup, html};
 
@@ -92,7 +91,7 @@ fn tags(context: &Context, cib: &Element) -> Markup {
                     (links(first))
                     @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (links(rest)) } }
                 }
-                td.actions { (ui::button(context, "Delete", &Action::TagDelete { tag: tag.id.clone() })) }
+                td.actions { (ui::button(context, "Delete", &action::TagDelete { tag: tag.id.clone().into() }.into())) }
             }
         }
     };
@@ -117,7 +116,7 @@ fn submit_tag(_: &mut Context, input: &Input) -> Result<Submission> {
     let (tag, resources) =
         (input.values.required("tag")?, input.values.required_words("resources")?);
     Ok(Submission {
-        actions: vec![Action::TagCreate { tag, resources }],
+        actions: vec![action::TagCreate { tag, resources }.into()],
         next: CONSTRAINTS.to_owned(),
     })
 }

@@ -1,6 +1,6 @@
 //! The heading, the buttons and the tabs that all pages of the cluster share.
 
-use admin::action::Action;
+use action::Action;
 use maud::{Markup, html};
 
 use crate::context::Context;
@@ -53,17 +53,20 @@ pub(super) fn page(context: &mut Context, path: &str, content: &Markup) -> Page 
 /// Renders the actions on all nodes. `in_maintenance` is `None` if this node is not running.
 fn buttons(context: &Context, name: Option<String>, in_maintenance: Option<bool>) -> Markup {
     let button = |label: &str, action: Action| ui::button(context, label, &action);
-    let start = button("Start all nodes", Action::ClusterStart { nodes: Vec::new() });
-    let maintenance = |is_on: bool| Action::ClusterProperties {
-        properties: [("maintenance-mode".to_owned(), is_on.to_string())].into(),
+    let start = button("Start all nodes", action::ClusterStart::of(Vec::new()).into());
+    let maintenance = |is_on: bool| {
+        action::ClusterProperties {
+            properties: [("maintenance-mode".to_owned(), is_on.to_string())].into(),
+        }
+        .into()
     };
     let menu = html! {
         @if in_maintenance.is_some() { (start) }
-        (button("Stop all nodes", Action::ClusterStop { nodes: Vec::new() }))
-        (button("Start at boot on all nodes", Action::ClusterEnable { nodes: Vec::new() }))
-        (button("Do not start at boot", Action::ClusterDisable { nodes: Vec::new() }))
-        (button("Send corosync.conf to all nodes", Action::ClusterSync {}))
-        @if let Some(name) = name { (button("Destroy the cluster", Action::ClusterDestroy { name })) }
+        (button("Stop all nodes", action::ClusterStop::of(Vec::new()).into()))
+        (button("Start at boot on all nodes", action::ClusterEnable::of(Vec::new()).into()))
+        (button("Do not start at boot", action::ClusterDisable::of(Vec::new()).into()))
+        (button("Send corosync.conf to all nodes", action::ClusterSync {}.into()))
+        @if let Some(name) = name { (button("Destroy the cluster", action::ClusterDestroy { name, ..Default::default() }.into())) }
     };
     html! {
         @match in_maintenance {

@@ -1,6 +1,6 @@
 //! The cluster properties and the resource defaults, with their forms.
 
-use admin::action::Action;
+use action::Action;
 use cib::Element;
 use maud::{Markup, html};
 use model::secret;
@@ -38,7 +38,9 @@ pub(super) const PROPERTIES_FORM: Form = Form {
         Ok(view(context, "Cluster properties", &sets, OptionClass::Cluster, COMMON_PROPERTIES))
     },
     submit: |_, input| {
-        Ok(submission(Action::ClusterProperties { properties: pairs::changes(input)? }))
+        Ok(submission(
+            action::ClusterProperties { properties: pairs::changes(input)?.into() }.into(),
+        ))
     },
 };
 
@@ -48,7 +50,9 @@ pub(super) const DEFAULTS_FORM: Form = Form {
         let sets = defaults(&context.session.configuration()?, Kind::Resources);
         Ok(view(context, "Resource defaults", &sets, OptionClass::Primitive, COMMON_DEFAULTS))
     },
-    submit: |_, input| Ok(submission(Action::ResourceDefaults { meta: pairs::changes(input)? })),
+    submit: |_, input| {
+        Ok(submission(action::ResourceDefaults { meta: pairs::changes(input)?.into() }.into()))
+    },
 };
 
 fn submission(action: Action) -> Submission {

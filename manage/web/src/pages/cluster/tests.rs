@@ -1,6 +1,6 @@
 //! Renders the pages of nodes, fencing and the cluster from a CIB file.
 
-use admin::action::Action;
+use action::Action;
 use admin::status::StatusRequest;
 use admin::{Host, Source};
 use status::live::{LiveInfo, LiveNode};
@@ -176,22 +176,23 @@ fn an_uploaded_export_is_decoded() {
     let text = "<cib description=\"é\"/>";
     let bytes = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     let actions = submit(super::configuration::APPLY_FORM, "/forms/apply", "", Some(bytes));
-    assert_eq!(actions, [Action::ClusterApply { configuration: text.to_owned() }]);
+    assert_eq!(actions, [action::ClusterApply { configuration: text.to_owned() }.into()]);
 }
 
 #[test]
 fn a_user_is_recreated_only_to_lose_a_role() {
     let edit =
         |body| submit(super::access::ASSIGN_FORM, "/forms/assign-roles?name=anna", body, None);
-    let assign = Action::AclAssign {
+    let assign = action::AclAssign {
         name: "anna".to_owned(),
         is_group: false,
         roles: vec!["writer".to_owned()],
-    };
+    }
+    .into();
     assert_eq!(edit("roles=reader&roles=writer"), std::slice::from_ref(&assign));
     assert_eq!(
         edit("roles=writer"),
-        [Action::AclRemove { name: "anna".to_owned(), is_group: false }, assign]
+        [action::AclRemove { name: "anna".to_owned(), is_group: false }.into(), assign]
     );
 }
 

@@ -1,6 +1,5 @@
 //! The table that shows which devices fence each node.
 
-use admin::action::Action;
 use admin::fencing::{FenceMethod, NodeCoverage};
 use admin::status::ClusterState;
 use maud::{Markup, html};
@@ -86,7 +85,7 @@ pub(super) fn render(
 }
 
 fn lost_buttons(context: &Context, node: &str) -> Markup {
-    let fence = Action::NodeFence { node: node.to_owned(), off: false };
+    let fence = action::NodeFence { node: node.to_owned(), off: false }.into();
     html! {
         div.remedy {
             (ui::button(context, "Fence", &fence))

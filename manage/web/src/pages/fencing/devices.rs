@@ -1,6 +1,5 @@
 //! The table of fence devices.
 
-use admin::action::Action;
 use admin::status::ClusterState;
 use cib::Element;
 use maud::{Markup, html};
@@ -45,7 +44,7 @@ pub(super) fn render(
     instances.retain(|one| ids.contains(&one.id()));
     let asks_nodes = is_check || instances.len() <= LIVE_MONITORS_MAX;
     let row = |one: &Instance<'_>| {
-        let test = Action::FenceDeviceTest { device: one.id().to_owned() };
+        let test = action::FenceDeviceTest { device: one.id().to_owned() }.into();
         html! {
             tr {
                 th scope="row" { (ui::resource_link(one.id())) }

@@ -1,6 +1,5 @@
 //! The table of past and pending fencings.
 
-use admin::action::Action;
 use admin::status::ClusterState;
 use maud::{Markup, html};
 use status::fencings::{Fencing, Outcome};
@@ -26,7 +25,7 @@ pub(super) fn render(context: &Context, state: &ClusterState) -> Markup {
     };
     let clear = html! {
         @if !all.is_empty() {
-            (ui::button(context, "Clear the history", &Action::FenceHistoryCleanup { node: None }))
+            (ui::button(context, "Clear the history", &action::FenceHistoryCleanup { node: None }.into()))
         }
     };
     ui::section("fencings", "History", &clear, &content)

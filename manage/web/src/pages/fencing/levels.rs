@@ -1,6 +1,5 @@
 //! The fencing levels, and the form that adds one.
 
-use admin::action::Action;
 use cib::Element;
 use maud::{Markup, html};
 use pcs::stonith::level::Levels;
@@ -34,7 +33,7 @@ pub(super) fn render(context: &Context, cib: &Element) -> Markup {
     let rows = html! {
         @for (target, index, ids) in &levels {
             @let level = u32::try_from(*index).unwrap_or(u32::MAX);
-            @let delete = Action::FenceLevelDelete { level, target: target.clone() };
+            @let delete = action::FenceLevelDelete { level: level.into(), target: Some(target.clone()), ..Default::default() }.into();
             tr {
                 th scope="row" { (target) }
                 td data-label="level" { (level) }
@@ -77,10 +76,12 @@ fn view(context: &mut Context) -> Result<FormView> {
 }
 
 fn submit(_: &mut Context, input: &Input) -> Result<Submission> {
-    let level = input.values.text("level").parse();
+    let level = input.values.text("level").parse::<u32>();
     let level = level.map_err(|_| Failure::field("level", "Choose a level from 1 to 9"))?;
     let (target, devices) =
         (input.values.required("target")?, input.values.required_words("devices")?);
-    let actions = vec![Action::FenceLevelAdd { level, target, devices }];
+    let actions = vec![
+        action::FenceLevelAdd { level: level.into(), target, devices, ..Default::default() }.into(),
+    ];
     Ok(Submission { actions, next: "/fencing".to_owned() })
 }

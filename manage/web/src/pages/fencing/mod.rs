@@ -6,7 +6,6 @@ mod history;
 mod levels;
 mod sbd;
 
-use admin::action::Action;
 use admin::fencing::NodeCoverage;
 use cib::Element;
 use maud::{Markup, html};
@@ -99,7 +98,7 @@ fn switch(context: &Context, cib: &Element, is_on: bool) -> Markup {
     let name = if has_new_name { "fencing-enabled" } else { "stonith-enabled" };
     let properties = [(name.to_owned(), is_on.to_string())].into();
     let label = if is_on { "Switch fencing on" } else { "Switch fencing off" };
-    ui::button(context, label, &Action::ClusterProperties { properties })
+    ui::button(context, label, &action::ClusterProperties { properties }.into())
 }
 
 fn concerns_fencing(problem: &Problem) -> bool {

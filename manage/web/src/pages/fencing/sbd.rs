@@ -1,6 +1,5 @@
 //! The state of sbd, and the form that enables it.
 
-use admin::action::Action;
 use admin::status::ClusterState;
 use cib::Element;
 use maud::{Markup, html};
@@ -51,9 +50,10 @@ pub(super) fn render(
             }
         }
     };
-    let enable = Action::SbdEnable { watchdog: None, devices: Vec::new() };
+    let enable =
+        action::SbdEnable { watchdog: None, devices: Vec::new(), ..Default::default() }.into();
     let button = match (is_in_use, context.denial(&enable)) {
-        (true, _) => ui::button(context, "Disable", &Action::SbdDisable {}),
+        (true, _) => ui::button(context, "Disable", &action::SbdDisable {}.into()),
         (false, Some(denial)) => html! { button disabled title=(denial) { "Enable…" } },
         (false, None) => ui::form_button(context, "Enable", FORM.name, &[]),
     };
@@ -77,6 +77,6 @@ fn view(_: &mut Context) -> Result<FormView> {
 
 fn submit(_: &mut Context, input: &Input) -> Result<Submission> {
     let (watchdog, devices) = (input.values.optional("watchdog"), input.values.lines("devices"));
-    let actions = vec![Action::SbdEnable { watchdog, devices }];
+    let actions = vec![action::SbdEnable { watchdog, devices, ..Default::default() }.into()];
     Ok(Submission { actions, next: "/fencing?check=true#sbd".to_owned() })
 }

@@ -1,6 +1,6 @@
 //! The attributes and the capacity of a node, with their forms.
 
-use admin::action::{Action, Options};
+use action::Action;
 use cib::Element;
 use maud::{Markup, html};
 use model::secret;
@@ -13,6 +13,7 @@ use crate::form::{Form, FormView, Input, Submission, pairs};
 use crate::reply::Section;
 use crate::ui::{self, notices};
 use crate::url;
+use crate::values::Options;
 
 pub(super) const ATTRIBUTES: Form = Form {
     name: "node-attributes",
@@ -22,7 +23,9 @@ pub(super) const ATTRIBUTES: Form = Form {
         Ok(view(context, "Attributes", "instance_attributes", ("rack", "2"))?.introduction(text))
     },
     submit: |context, input| {
-        submit(context, input, |node, attributes| Action::NodeAttributes { node, attributes })
+        submit(context, input, |node, attributes| {
+            action::NodeAttributes { node, attributes: attributes.into() }.into()
+        })
     },
 };
 
@@ -35,7 +38,9 @@ pub(super) const UTILIZATION: Form = Form {
         Ok(view(context, "Utilization", "utilization", ("cpu", "8"))?.introduction(text))
     },
     submit: |context, input| {
-        submit(context, input, |node, utilization| Action::NodeUtilization { node, utilization })
+        submit(context, input, |node, utilization| {
+            action::NodeUtilization { node, utilization: utilization.into() }.into()
+        })
     },
 };
 

@@ -4,7 +4,7 @@ mod attributes;
 mod loss;
 mod membership;
 
-use admin::action::Action;
+use action::Action;
 use admin::status::{ClusterState, ClusterStatus};
 use maud::{Markup, html};
 use pengine::status::{NodeKind, NodeStatus};
@@ -123,17 +123,17 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
     let (is_member, is_running) = (status.kind.is_cluster_node(), status.online || status.pending);
     let is_arbitrator = status.kind == NodeKind::Arbitrator;
     let standby = match status.standby {
-        true => button("End standby", Action::NodeUnstandby { node: node() }),
-        false => button("Standby", Action::NodeStandby { node: node() }),
+        true => button("End standby", action::NodeUnstandby::of(node()).into()),
+        false => button("Standby", action::NodeStandby::of(node()).into()),
     };
     let maintenance = match status.maintenance {
-        true => button("End maintenance", Action::NodeUnmaintenance { node: node() }),
-        false => button("Maintenance", Action::NodeMaintenance { node: node() }),
+        true => button("End maintenance", action::NodeUnmaintenance::of(node()).into()),
+        false => button("Maintenance", action::NodeMaintenance::of(node()).into()),
     };
-    let fence = button("Fence", Action::NodeFence { node: node(), off: false });
+    let fence = button("Fence", action::NodeFence { node: node(), off: false }.into());
     let confirm = ui::absent::confirm_button(context, &status.name);
     let start = html! {
-        @if is_member && !is_running { (button("Start", Action::ClusterStart { nodes: nodes() })) }
+        @if is_member && !is_running { (button("Start", action::ClusterStart::of(nodes()).into())) }
         @if let Some(remote) = remote { (remote_nodes::remedy_button(context, remote)) }
     };
     // No device fences a guest node.
@@ -150,16 +150,16 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
     let menu = html! {
         @if is_member {
             @if is_running {
-                (button("Stop the cluster on this node", Action::ClusterStop { nodes: nodes() }))
+                (button("Stop the cluster on this node", action::ClusterStop::of(nodes()).into()))
             }
-            (button("Start at boot", Action::ClusterEnable { nodes: nodes() }))
-            (button("Do not start at boot", Action::ClusterDisable { nodes: nodes() }))
+            (button("Start at boot", action::ClusterEnable::of(nodes()).into()))
+            (button("Do not start at boot", action::ClusterDisable::of(nodes()).into()))
         }
         (further)
         @if !is_arbitrator {
-            (button("Fence and leave off", Action::NodeFence { node: node(), off: true }))
+            (button("Fence and leave off", action::NodeFence { node: node(), off: true }.into()))
         }
-        @if is_member { (button("Remove from the cluster", Action::NodeRemove { node: node() })) }
+        @if is_member { (button("Remove from the cluster", action::NodeRemove { node: node().into() }.into())) }
     };
     html! { (first) (ui::menu("More", &menu)) }
 }

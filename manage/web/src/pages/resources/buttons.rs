@@ -1,6 +1,5 @@
 //! The buttons beside the name of a resource. Each is shown only in a state in which it has an effect.
 
-use admin::action::Action;
 use cib::Element;
 use maud::{Markup, html};
 use pcs::resource::{is_clone, is_stonith, members};
@@ -29,34 +28,41 @@ pub(super) fn render(context: &Context, view: &View<'_>) -> Markup {
         one.get("rsc") == Some(view.placed_id())
             && one.id().is_some_and(|id| id.starts_with("cli-"))
     });
-    let clear = Action::ResourceClear { resource: view.placed_id().to_owned(), node: None };
-    let cleanup = Action::ResourceCleanup { resource: Some(resource()), node: None };
-    let restart = Action::ResourceRestart { resource: resource(), node: None };
+    let clear = action::ResourceClear {
+        resource: view.placed_id().to_owned(),
+        node: None,
+        ..Default::default()
+    }
+    .into();
+    let cleanup =
+        action::ResourceCleanup { resource: Some(resource()), node: None, ..Default::default() }
+            .into();
+    let restart = action::ResourceRestart { resource: resource(), node: None }.into();
     let more = html! {
         (form("Ban from a node", "ban"))
         @if is_moved { (button("Clear moves and bans", clear)) }
         @if has_failures { (button("Forget the failures", cleanup)) }
-        (button("Detect the state again", Action::ResourceRefresh { resource: resource(), node: None }))
-        @if unmanaged.is_none() { (button("Unmanage", Action::ResourceUnmanage { resource: resource() })) }
+        (button("Detect the state again", action::ResourceRefresh { resource: Some(resource()), node: None }.into()))
+        @if unmanaged.is_none() { (button("Unmanage", action::ResourceUnmanage { resource: resource().into(), ..Default::default() }.into())) }
         @if !is_device { (structure(context, view)) }
         (form("Prefer or avoid a node", "location"))
         (form("Run with another resource", "colocation"))
         (form("Start after another resource", "order"))
-        (button("Delete", Action::ResourceDelete { resource: resource() }))
+        (button("Delete", action::ResourceDelete { resource: resource().into(), ..Default::default() }.into()))
     };
     html! {
-        @if is_device { (button("Test", Action::FenceDeviceTest { device: resource() })) }
+        @if is_device { (button("Test", action::FenceDeviceTest { device: resource() }.into())) }
         @if is_running {
             @if view.multiplier().is_none() { (form("Move", "move")) }
             @else if view.multiplier().is_some_and(is_promotable) { (form("Move the promoted role", "move")) }
             @if !is_device { (button("Restart", restart)) }
         }
         @if let Some(id) = unmanaged {
-            (button(&label("Manage", id), Action::ResourceManage { resource: id.to_owned() }))
+            (button(&label("Manage", id), action::ResourceManage { resource: id.into(), ..Default::default() }.into()))
         }
         @if let Some(id) = disabled {
-            (button(&label("Enable", id), Action::ResourceEnable { resource: id.to_owned() }))
-        } @else { (button("Disable", Action::ResourceDisable { resource: resource() })) }
+            (button(&label("Enable", id), action::ResourceEnable { resource: id.into() }.into()))
+        } @else { (button("Disable", action::ResourceDisable { resource: resource().into() }.into())) }
         (ui::menu("More", &more))
     }
 }
@@ -81,7 +87,11 @@ fn setter<'a>(view: &View<'a>, name: &str, restricts: fn(&str) -> bool) -> Optio
 fn structure(context: &Context, view: &View<'_>) -> Markup {
     let form = |label, name| ui::form_button(context, label, name, &[("resource", view.id)]);
     let ungroup = |label, group: &str, resources| {
-        ui::button(context, label, &Action::GroupRemove { group: group.to_owned(), resources })
+        ui::button(
+            context,
+            label,
+            &action::GroupRemove { group: group.to_owned(), resources }.into(),
+        )
     };
     let group =
         view.ancestors.first().filter(|parent| parent.name() == "group").and_then(|one| one.id());
@@ -93,7 +103,7 @@ fn structure(context: &Context, view: &View<'_>) -> Markup {
         @if is_top && view.is_primitive() { (form("Add to a group", "group")) }
         @if is_top && view.multiplier().is_none() { (form("Clone to several nodes", "clone")) }
         @if is_clone(view.element) {
-            (ui::button(context, "Unclone", &Action::ResourceUnclone { resource: view.id.to_owned() }))
+            (ui::button(context, "Unclone", &action::ResourceUnclone { resource: view.id.to_owned() }.into()))
         }
     }
 }

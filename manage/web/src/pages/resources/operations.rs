@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use admin::action::Action;
 use cib::Element;
 use maud::{Markup, html};
 use model::secret::Scrubber;
@@ -27,7 +26,7 @@ pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) ->
         let on_node = status.failed_operations.iter().filter(|failed| failed.node == one.node);
         let own = on_node.filter(|failed| FailedAction::of(failed).resource == one.resource);
         let (resource, node) = (Some(one.resource.clone()), Some(one.node.clone()));
-        let forget = Action::ResourceCleanup { resource, node };
+        let forget = action::ResourceCleanup { resource, node, ..Default::default() }.into();
         let is_infinite = one.fail_count >= Score::INFINITY.value().into();
         html! {
             tr {

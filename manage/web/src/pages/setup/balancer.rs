@@ -3,8 +3,9 @@
 //! All steps post to one address. The input so far travels encrypted in a hidden field, so the user
 //! can go back, and can repeat a failed setup, without typing anything again.
 
-use admin::action::{Action, Change};
-use admin::director::DirectorRequest;
+use action::Action;
+use admin::action::Change;
+use admin::director::DirectorSurvey;
 use admin::hosts::node_names;
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
@@ -14,7 +15,7 @@ use super::machines::{self, CLUSTER_NAME, Machine};
 use super::steps::{self, BALANCER_PATH, BALANCER_STEPS, BALANCER_TITLE, DRAFT_FIELD, GO_FIELD};
 use crate::change::{self, Proposal};
 use crate::context::Context;
-use crate::failure::{Failure, FailureKind, Result};
+use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Group, labelled};
 use crate::pages::balancers;
 use crate::reply::{Mode, Page, Reply};
@@ -110,17 +111,9 @@ impl Draft {
     }
 
     /// Returns the request for the load balancer. An error names its field.
-    fn request(&self) -> Result<DirectorRequest> {
-        let action = balancers::create_action(&self.values)?;
-        let Action::DirectorCreate { director: id, addresses, servers, options } = action else {
-            return Err(Failure::new(
-                FailureKind::Internal,
-                "The form describes no load balancer.",
-            ));
-        };
-        let options = options.into_iter().collect();
-        let request = DirectorRequest { id, addresses, servers, options, force: false };
-        request.check_values()?;
+    fn request(&self) -> Result<action::DirectorCreate> {
+        let request = balancers::create_action(&self.values)?;
+        DirectorSurvey::check_values(&request)?;
         if self.values.optional(FENCING).is_none() {
             return Err(Failure::field(FENCING, "Choose one"));
         }
@@ -133,14 +126,16 @@ impl Draft {
         let mut actions: Vec<Action> =
             self.machines.iter().map(|one| one.authenticate(&self.values)).collect();
         // This action keeps a cluster that has the same name and nodes.
-        actions.push(Action::ClusterSetup { name: self.cluster_name(), nodes });
+        actions.push(
+            action::ClusterSetup { name: self.cluster_name(), nodes, ..Default::default() }.into(),
+        );
         if self.values.text(FENCING) == "off" {
             let properties = [("stonith-enabled".to_owned(), "false".to_owned())].into();
-            actions.push(Action::ClusterProperties { properties });
+            actions.push(action::ClusterProperties { properties }.into());
         }
         let cib = context.session.configuration();
         if !cib.is_ok_and(|cib| admin::director::find(&cib, id).is_ok()) {
-            actions.push(balancers::create_action(&self.values)?);
+            actions.push(balancers::create_action(&self.values)?.into());
         }
         Ok(Change { actions, force: false })
     }
@@ -189,9 +184,10 @@ impl Draft {
         if let Err(failure) = self.survey_machines(context) {
             return self.ask(context, Step::Machines, Some(&failure));
         }
-        let findings = findings::collect(&self.machines, &request.survey()?);
-        let change = self.change(context, &request.id)?;
-        let plan = Proposal::new(change, "/".to_owned(), result_path(&request.id)).preview(context);
+        let findings = findings::collect(&self.machines, &DirectorSurvey::of(&request)?);
+        let change = self.change(context, &request.director)?;
+        let plan =
+            Proposal::new(change, "/".to_owned(), result_path(&request.director)).preview(context);
         let content = html! {
             (findings::render(&findings, plan.is_ok()))
             details.more {
@@ -218,7 +214,7 @@ impl Draft {
 
     /// Runs the setup as a task. If it fails, the same button runs the remaining actions again.
     fn apply(self, context: &mut Context) -> Result<Reply> {
-        let id = self.request()?.id;
+        let id = self.request()?.director;
         let change = self.change(context, &id)?;
         change::check_rights(context, &change)?;
         context.run_task(BALANCER_TITLE.to_owned(), result_path(&id), |session| {

@@ -1,6 +1,6 @@
 //! The forms that set up an empty cluster and that add a node.
 
-use admin::action::Action;
+use action::Action;
 use admin::hosts::node_names;
 
 use super::machines::{self, CLUSTER_NAME};
@@ -44,7 +44,10 @@ fn set_up(_: &mut Context, input: &Input) -> Result<Submission> {
     let machines = machines::survey_all(values, &[])?;
     let name = values.optional(CLUSTER_NAME).unwrap_or_else(|| DEFAULT_NAME.to_owned());
     let mut actions: Vec<Action> = machines.iter().map(|one| one.authenticate(values)).collect();
-    actions.push(Action::ClusterSetup { name, nodes: machines::names(&machines) });
+    actions.push(
+        action::ClusterSetup { name, nodes: machines::names(&machines), ..Default::default() }
+            .into(),
+    );
     Ok(Submission { actions, next: "/".to_owned() })
 }
 
@@ -82,6 +85,9 @@ fn add_node(context: &mut Context, input: &Input) -> Result<Submission> {
     let addresses = words.filter(|word| !word.is_empty()).map(str::to_owned).collect();
     let next = url::node(&machine.name);
     let (authenticate, arbitrator) = (machine.authenticate(values), values.flag("arbitrator"));
-    let actions = vec![authenticate, Action::NodeAdd { node: machine.name, addresses, arbitrator }];
+    let actions = vec![
+        authenticate,
+        action::NodeAdd { node: machine.name, addresses, arbitrator, ..Default::default() }.into(),
+    ];
     Ok(Submission { actions, next })
 }

@@ -6,7 +6,8 @@
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use admin::action::{Action, Change, ImportFile, Options};
+use action::ImportFile;
+use admin::action::Change;
 use admin::import::{FILES_MAX, ImportOutcome, ImportRequest, Remark, RemarkKind, Scope};
 use maud::{Markup, html};
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,7 @@ use crate::failure::{Failure, FailureKind, Result};
 use crate::form::{Field, FieldKind, Group};
 use crate::reply::{Mode, Page, Reply, Section};
 use crate::ui::{self, State};
+use crate::values::Options;
 use crate::values::Values;
 
 const STEPS: [&str; 2] = ["Files", "Check"];
@@ -139,7 +141,7 @@ impl Draft {
         if self.files.is_empty() {
             return Err(Failure::field(FILES, "Choose a file, or paste its text"));
         }
-        let input = ImportFile::input(&self.files, &self.addresses()?)?;
+        let input = admin::import::ImportInput::of_texts(&self.files, &self.addresses()?)?;
         Ok(context.session.import(&ImportRequest { input, ..ImportRequest::default() })?)
     }
 
@@ -202,8 +204,10 @@ impl Draft {
     ) -> Result<Reply> {
         let password = Some(self.values.raw(PASSWORD).to_owned()).filter(|one| !one.is_empty());
         let (files, addresses) = (self.files.clone(), self.addresses()?);
-        let change =
-            Change { actions: vec![Action::ClusterImport { files, addresses, password }], force };
+        let change = Change {
+            actions: vec![action::ClusterImport { files, addresses, password }.into()],
+            force,
+        };
         // The plan repeats the warnings of the conversion.
         context.take_messages();
         let mut preview =

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use admin::action::Action;
+use action::Action;
 use admin::hosts::{self, AuthFailure, HostSurvey};
 use serde::{Deserialize, Serialize};
 
@@ -211,11 +211,13 @@ impl Candidate {
 impl Machine {
     /// Returns the action that logs in to the machine with its password in `values`.
     pub(super) fn authenticate(&self, values: &Values) -> Action {
-        Action::HostAuthenticate {
-            host: self.name.clone(),
+        action::HostAuthenticate {
+            host: Some(self.name.clone()),
             address: Some(self.survey.address.to_string()),
             password: values.raw(&self.password_field).to_owned(),
+            ..Default::default()
         }
+        .into()
     }
 }
 

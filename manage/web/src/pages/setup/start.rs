@@ -1,6 +1,5 @@
 //! The first page of a host on which no cluster runs.
 
-use admin::action::Action;
 use maud::{Markup, html};
 use status::start_failure::StartFailure;
 
@@ -41,7 +40,8 @@ fn stopped(context: &Context, host: &str) -> Page {
         .collect();
     let name = local.map_or(host.to_owned(), |node| node.name.to_string());
     let state = if failure.is_some() { State::Failed } else { State::Stopped };
-    let start = |label: &str, nodes| ui::button(context, label, &Action::ClusterStart { nodes });
+    let start =
+        |label: &str, nodes| ui::button(context, label, &action::ClusterStart::of(nodes).into());
     let content = html! {
         p #headline .headline { (state.label(&format!("The cluster is stopped on {name}"))) }
         @if let Some(failure) = &failure {

@@ -1,6 +1,5 @@
 //! The last step of the setup of a load balancer, in which the user tries it out.
 
-use admin::action::Action;
 use admin::director::DirectorStatus;
 use maud::{Markup, html};
 
@@ -73,7 +72,14 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
 
 fn move_button(context: &Context, group: &str, node: &str) -> Markup {
     let (resource, target) = (group.to_owned(), Some(node.to_owned()));
-    let action = Action::ResourceMove { resource, node: target, promoted: false, keep: false };
+    let action = action::ResourceMove {
+        resource,
+        node: target,
+        promoted: false,
+        keep: false,
+        ..Default::default()
+    }
+    .into();
     ui::button(context, &format!("Move to {node}"), &action)
 }
 
@@ -83,7 +89,7 @@ fn device_advice(context: &Context) -> Markup {
         p.introduction { "The cluster starts nothing until it can switch a lost machine off." }
         div.buttons {
             a.button.primary href="/agents?fencing=true" { "Add a fence device…" }
-            (ui::button(context, "Go on without fencing", &Action::ClusterProperties { properties }))
+            (ui::button(context, "Go on without fencing", &action::ClusterProperties { properties }.into()))
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The forms that add constraints. The query may name the resource that is constrained.
 
-use admin::action::{Action, Options, ResourceSet};
+use action::{Action, ResourceSet};
 use cib::Element;
 
 use super::target::{check_exists, constrainable_ids, existing};
@@ -85,8 +85,12 @@ fn submit_location(context: &mut Context, input: &Input) -> Result<Submission> {
     let (resource, score) =
         (existing(&context.session.configuration()?, input, "resource")?, score(input)?);
     let action = match (input.values.optional("node"), input.values.optional("rule")) {
-        (Some(node), None) => Action::Location { resource, node, score },
-        (None, Some(rule)) => Action::LocationRule { resource, rule, score },
+        (Some(node), None) => {
+            action::Location { resource, node, score, ..Default::default() }.into()
+        }
+        (None, Some(rule)) => {
+            action::LocationRule { resource, rule, score: Some(score), ..Default::default() }.into()
+        }
         (None, None) => return Err(Failure::field("node", "Choose a node, or write a rule.")),
         (Some(_), Some(_)) => {
             return Err(Failure::field("rule", "Give a node or a rule, not both."));
@@ -123,13 +127,15 @@ fn colocation_view(context: &mut Context) -> Result<FormView> {
 
 fn submit_colocation(context: &mut Context, input: &Input) -> Result<Submission> {
     let cib = context.session.configuration()?;
-    let action = Action::Colocation {
+    let action = action::Colocation {
         resource: existing(&cib, input, "resource")?,
         with: existing(&cib, input, "with")?,
         score: Some(score(input)?).filter(|score| score != "INFINITY"),
         role: input.values.optional("role"),
         with_role: input.values.optional("with_role"),
-    };
+        ..Default::default()
+    }
+    .into();
     submission(context, action)
 }
 
@@ -158,13 +164,14 @@ fn order_view(context: &mut Context) -> Result<FormView> {
 
 fn submit_order(context: &mut Context, input: &Input) -> Result<Submission> {
     let cib = context.session.configuration()?;
-    let action = Action::Order {
+    let action = action::Order {
         then: existing(&cib, input, "then")?,
         first: existing(&cib, input, "first")?,
         first_action: input.values.optional("first_action"),
         then_action: input.values.optional("then_action"),
-        options: input.values.options("o."),
-    };
+        options: input.values.options("o.").into(),
+    }
+    .into();
     submission(context, action)
 }
 
@@ -199,13 +206,12 @@ fn submit_set(context: &mut Context, input: &Input) -> Result<Submission> {
         let resources: Vec<String> = line.split_whitespace().map(str::to_owned).collect();
         resources.iter().try_for_each(|id| check_exists(&cib, "sets", id))?;
         let is_parallel = input.values.flag("independent") && resources.len() > 1;
-        let options =
-            Options::from_iter(is_parallel.then(|| ("sequential".to_owned(), "false".to_owned())));
+        let options = is_parallel.then_some(("sequential", "false")).into_iter().collect();
         sets.extend((!resources.is_empty()).then_some(ResourceSet { resources, options }));
     }
     let action = match input.values.required("relation")? {
-        relation if relation == "order" => Action::OrderSet { sets },
-        score => Action::ColocationSet { sets, score: Some(score) },
+        relation if relation == "order" => action::OrderSet { sets, ..Default::default() }.into(),
+        score => action::ColocationSet { sets, score: Some(score), ..Default::default() }.into(),
     };
     submission(context, action)
 }

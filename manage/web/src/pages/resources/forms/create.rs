@@ -1,6 +1,6 @@
 //! The form that creates a resource or a fence device from the metadata of its agent.
 
-use admin::action::{Action, Operation, Options};
+use action::Operation;
 use maud::html;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, AgentSource as _, Parameter};
@@ -12,6 +12,7 @@ use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission};
 use crate::pages::resources::operations::USUAL;
 use crate::reply::Section;
+use crate::values::Options;
 
 pub(super) const FORM: Form = Form { name: "create", view, submit };
 
@@ -99,7 +100,7 @@ fn default_operations(agent: &AgentName, metadata: &AgentMetadata) -> Vec<Operat
     let (all, _) = pcs::operations::defaults(metadata, agent.is_stonith());
     let operation = |pairs: Vec<(String, String)>| {
         let mut options: Options = pairs.into_iter().collect();
-        Operation { name: options.remove("name").unwrap_or_default(), options }
+        Operation { name: options.remove("name").unwrap_or_default(), options: options.into() }
     };
     all.into_iter().map(operation).collect()
 }
@@ -111,7 +112,7 @@ fn operation_fields(defaults: &[Operation]) -> (Vec<Field>, Vec<Field>) {
         let role = options.get("role").map(|role| format!(" when {}", role.to_lowercase()));
         let field = |option: &str, label: String| {
             Field::text(format!("op{at}.{option}"), label + role.as_deref().unwrap_or_default())
-                .placeholder(options.get(option).cloned().unwrap_or_default())
+                .placeholder(options.get(option).unwrap_or_default())
         };
         if name == "monitor" {
             let help = "The time between two checks, such as 10s or 2min.";
@@ -131,7 +132,8 @@ fn edited_operations(mut all: Vec<Operation>, input: &Input) -> Vec<Operation> {
     for (at, operation) in all.iter_mut().enumerate() {
         for option in ["interval", "timeout"] {
             if let Some(value) = input.values.optional(&format!("op{at}.{option}")) {
-                operation.options.insert(option.to_owned(), value);
+                operation.options.retain(|(name, _)| name != option);
+                operation.options.push((option.to_owned(), value));
                 edited.push(operation.name.clone());
             }
         }
@@ -143,31 +145,41 @@ fn edited_operations(mut all: Vec<Operation>, input: &Input) -> Vec<Operation> {
 fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
     let ((agent, metadata), values) = (agent(context)?, &input.values);
     let id = values.required("resource")?;
-    let mut actions = vec![Action::ResourceCreate {
-        resource: id.clone(),
-        agent: agent.to_string(),
-        parameters: values.options("p."),
-        meta: Options::new(),
-        operations: edited_operations(default_operations(&agent, &metadata), input),
-        group: values.optional("group"),
-        disabled: values.flag("disabled"),
-    }];
+    let mut actions = vec![
+        action::ResourceCreate {
+            resource: id.clone(),
+            agent: agent.to_string(),
+            parameters: values.options("p.").into(),
+            operations: edited_operations(default_operations(&agent, &metadata), input),
+            group: values.optional("group"),
+            disabled: values.flag("disabled"),
+            ..Default::default()
+        }
+        .into(),
+    ];
     if values.optional("after").is_some() {
         let other = existing(&context.session.configuration()?, input, "after")?;
-        actions.push(Action::Colocation {
-            resource: id.clone(),
-            with: other.clone(),
-            score: None,
-            role: None,
-            with_role: None,
-        });
-        actions.push(Action::Order {
-            first: other,
-            then: id.clone(),
-            first_action: None,
-            then_action: None,
-            options: Options::new(),
-        });
+        actions.push(
+            action::Colocation {
+                resource: id.clone(),
+                with: other.clone(),
+                score: None,
+                role: None,
+                with_role: None,
+                ..Default::default()
+            }
+            .into(),
+        );
+        actions.push(
+            action::Order {
+                first: other,
+                then: id.clone(),
+                first_action: None,
+                then_action: None,
+                ..Default::default()
+            }
+            .into(),
+        );
     }
     submission(&id, actions)
 }

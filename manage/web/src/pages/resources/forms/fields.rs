@@ -1,11 +1,11 @@
 //! Fields for the parameters of agents and for meta attributes.
 
-use admin::action::Options;
 use model::secret::is_secret_name;
 use pcs::metadata::Parameter;
 
 use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Input, choices};
+use crate::values::Options;
 
 /// The length above which an agent's long description gives way to its short one.
 const HELP_MAX: usize = 320;

@@ -1,6 +1,6 @@
 //! The form that edits, adds and deletes the operations of a resource.
 
-use admin::action::{Action, Operation, Options};
+use action::{Action, Operation};
 use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::AgentSource as _;
@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled};
 use crate::pages::resources::operations::{configured, interval_ms, rank};
+use crate::values::Options;
 
 pub(super) const FORM: Form = Form { name: "operations", view, submit };
 
@@ -85,7 +86,7 @@ fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
     let Target { id: resource, element, .. } = Target::read_primitive(context)?;
     let deleted = input.values.list("delete");
     let mut actions: Vec<Action> =
-        deleted.iter().map(|id| Action::OperationDelete { id: id.clone() }).collect();
+        deleted.iter().map(|id| action::OperationDelete { id: id.clone() }.into()).collect();
     for old in configured(&element).filter(|one| deleted.iter().all(|id| one.id() != Some(id))) {
         let changes = input.changes(&prefix(old));
         if let Some(option) = changes.keys().next() {
@@ -94,19 +95,26 @@ fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
                                Edit it in an export, under Cluster, Configuration.";
                 return Err(Failure::field(&(prefix(old) + option), message));
             }
-            actions.push(Action::OperationUpdate {
-                resource: resource.clone(),
-                operation: updated(old, changes),
-            });
+            actions.push(
+                action::OperationUpdate {
+                    resource: resource.clone(),
+                    operation: updated(old, changes),
+                }
+                .into(),
+            );
         }
     }
     let mut options = input.values.options("new.");
     match options.remove("name") {
         Some(name) => {
-            actions.push(Action::OperationAdd {
-                resource: resource.clone(),
-                operation: Operation { name, options },
-            });
+            actions.push(
+                action::OperationAdd {
+                    resource: resource.clone(),
+                    operation: Operation { name, options: options.into() },
+                    ..Default::default()
+                }
+                .into(),
+            );
         }
         None if options.is_empty() => {}
         None => return Err(Failure::field("new.name", "The new operation needs an action.")),
@@ -132,5 +140,5 @@ fn updated(old: &Element, changes: Options) -> Operation {
         present.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
     options.extend(changes.into_iter().map(|(name, value)| (name, value.trim().to_owned())));
     options.retain(|_, value| !value.is_empty());
-    Operation { name: options.remove("name").unwrap_or_default(), options }
+    Operation { name: options.remove("name").unwrap_or_default(), options: options.into() }
 }

@@ -1,6 +1,5 @@
 //! The forms that move, ban, clone and group a resource.
 
-use admin::action::Action;
 use pengine::status::NodeStatus;
 
 use super::fields;
@@ -66,7 +65,19 @@ fn submit_move(context: &mut Context, input: &Input) -> Result<Submission> {
     let Target { id, element, .. } = Target::read(context)?;
     let (node, keep) = (input.values.optional("node"), input.values.flag("keep"));
     let promoted = is_promotable(&element);
-    submission(&id, vec![Action::ResourceMove { resource: id.clone(), node, promoted, keep }])
+    submission(
+        &id,
+        vec![
+            action::ResourceMove {
+                resource: id.clone(),
+                node,
+                promoted,
+                keep,
+                ..Default::default()
+            }
+            .into(),
+        ],
+    )
 }
 
 fn ban_view(context: &mut Context) -> Result<FormView> {
@@ -85,7 +96,13 @@ fn ban_view(context: &mut Context) -> Result<FormView> {
 fn submit_ban(context: &mut Context, input: &Input) -> Result<Submission> {
     let id = context.query.text("resource");
     let (node, promoted) = (Some(input.values.required("node")?), input.values.flag("promoted"));
-    submission(id, vec![Action::ResourceBan { resource: id.to_owned(), node, promoted }])
+    submission(
+        id,
+        vec![
+            action::ResourceBan { resource: id.to_owned(), node, promoted, ..Default::default() }
+                .into(),
+        ],
+    )
 }
 
 fn clone_view(context: &mut Context) -> Result<FormView> {
@@ -103,7 +120,18 @@ fn clone_view(context: &mut Context) -> Result<FormView> {
 fn submit_clone(context: &mut Context, input: &Input) -> Result<Submission> {
     let id = context.query.text("resource");
     let (promotable, meta) = (input.values.flag("promotable"), input.values.options("m."));
-    submission(id, vec![Action::ResourceClone { resource: id.to_owned(), promotable, meta }])
+    submission(
+        id,
+        vec![
+            action::ResourceClone {
+                resource: id.to_owned(),
+                promotable,
+                meta: meta.into(),
+                ..Default::default()
+            }
+            .into(),
+        ],
+    )
 }
 
 fn group_view(context: &mut Context) -> Result<FormView> {
@@ -131,5 +159,15 @@ fn submit_group(context: &mut Context, input: &Input) -> Result<Submission> {
         "group" => (id, existing(&cib, input, "resources")?),
         _ => (input.values.required("group")?, id),
     };
-    submission(&group, vec![Action::GroupAdd { group: group.clone(), resources: vec![member] }])
+    submission(
+        &group,
+        vec![
+            action::GroupAdd {
+                group: group.clone(),
+                resources: vec![member],
+                ..Default::default()
+            }
+            .into(),
+        ],
+    )
 }

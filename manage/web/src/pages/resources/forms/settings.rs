@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use admin::action::{Action, Options};
 use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentSource as _, OptionClass, Parameter};
@@ -14,6 +13,7 @@ use crate::context::Context;
 use crate::failure::Result;
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, choices};
 use crate::pages::resources::masked::Masked;
+use crate::values::Options;
 
 pub(super) const SETTINGS: Form =
     Form { name: "settings", view: settings_view, submit: submit_settings };
@@ -152,7 +152,12 @@ fn settings_view(context: &mut Context) -> Result<FormView> {
 fn submit_settings(context: &mut Context, input: &Input) -> Result<Submission> {
     let (id, parameters) = (context.query.text("resource"), changes(PARAMETERS, input)?);
     let is_edited = !parameters.is_empty();
-    let update = Action::ResourceUpdate { resource: id.to_owned(), parameters };
+    let update = action::ResourceUpdate {
+        resource: id.to_owned(),
+        parameters: parameters.into(),
+        ..Default::default()
+    }
+    .into();
     submission(id, Vec::from_iter(is_edited.then_some(update)))
 }
 
@@ -193,13 +198,19 @@ fn submit_meta(context: &mut Context, input: &Input) -> Result<Submission> {
     let (meta, utilization) = (changes(META_ATTRIBUTES, input)?, changes(UTILIZATION, input)?);
     let mut actions = Vec::new();
     if let Some(description) = input.changes("d.").remove("description") {
-        actions.push(Action::ResourceDescribe { resource: id.to_owned(), description });
+        actions.push(action::ResourceDescribe { resource: id.to_owned(), description }.into());
     }
     if !meta.is_empty() {
-        actions.push(Action::ResourceMeta { resource: id.to_owned(), meta });
+        actions.push(action::ResourceMeta { resource: id.to_owned(), meta: meta.into() }.into());
     }
     if !utilization.is_empty() {
-        actions.push(Action::ResourceUtilization { resource: id.to_owned(), utilization });
+        actions.push(
+            action::ResourceUtilization {
+                resource: id.to_owned(),
+                utilization: utilization.into(),
+            }
+            .into(),
+        );
     }
     submission(id, actions)
 }

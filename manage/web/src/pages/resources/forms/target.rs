@@ -1,6 +1,6 @@
 //! The resource on which a form works.
 
-use admin::action::Action;
+use action::Action;
 use cib::Element;
 use pcs::resource::members;
 
