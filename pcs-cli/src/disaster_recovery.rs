@@ -144,12 +144,12 @@ fn set(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--request-timeout"])?;
     let [node] = words else { return usage("set-recovery-site") };
     if Sites::load()?.is_some() {
-        return fail("Disaster-recovery already configured, take it back with 'pcs dr destroy'");
+        return fail("Disaster-recovery already configured, remove it with 'pcs dr destroy'");
     }
     let here = hosts::node_names(&hosts::local_conf(context)?);
     if here.contains(node) {
         return fail(format!(
-            "Node '{node}' is part of the local cluster, name one of the other site"
+            "Node '{node}' is part of the local cluster, specify a node of the other site"
         ));
     }
     let known = hosts::known_hosts()?;

@@ -138,7 +138,7 @@ pub(crate) fn prompt_line(prompt: &str, secret: bool) -> Cli<String> {
         print_error("");
     }
     match read {
-        Ok(0) => fail(format!("{prompt} is needed, but there is no more input")),
+        Ok(0) => fail(format!("{prompt} is required, but the input has ended")),
         Ok(_) => Ok(line.trim_end_matches(['\n', '\r']).to_owned()),
         Err(error) => fail(format!("Unable to read {}: {error}", prompt.to_lowercase())),
     }

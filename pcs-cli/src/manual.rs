@@ -22,12 +22,13 @@ pub fn escape_roff(text: &str) -> String {
 pub fn page() -> String {
     let version = model::version::get();
     let mut page = format!(
-        ".\\\" made of the table of usages; do not edit\n.TH PCS 8 \"\" \"systole {version}\" \"Cluster administration\"\n"
+        ".\\\" generated from the table of usages; do not edit\n.TH PCS 8 \"\" \"systole \
+         {version}\" \"Cluster administration\"\n"
     );
     page.push_str(".SH NAME\npcs \\- control and configure a cluster\n");
     page.push_str(".SH SYNOPSIS\n.B pcs\n[\\fIoptions\\fR] \\fIarea\\fR [\\fIcommand\\fR] [\\fIarguments\\fR]\n");
     page.push_str(".SH DESCRIPTION\nData goes to stdout, everything else to stderr. The exit status is 0, or 1 when something\nwent wrong; 2 is the answer 'no' of \\fBstatus query\\fR.\n");
-    page.push_str(".SH OPTIONS\nOptions may stand anywhere; \\fB\\-\\-\\fR ends them.\n");
+    page.push_str(".SH OPTIONS\nOptions may appear anywhere; \\fB\\-\\-\\fR ends them.\n");
     for (name, about) in GLOBAL {
         let value =
             VALUES.iter().find(|(option, _)| *option == name).map_or("", |(_, value)| value);
@@ -63,8 +64,14 @@ pub fn page() -> String {
             lines.join("\n")
         ));
     }
-    page.push_str(".SH ENVIRONMENT\n.TP\n\\fBEDITOR\\fR\nStarted by \\fBcluster edit\\fR\n.TP\n\\fBNO_COLOR\\fR\nNo colours on a terminal either\n");
-    page.push_str(".SH FILES\n.TP\n/etc/corosync/corosync.conf\nNodes, links and quorum\n.TP\n/var/lib/pcsd/known\\-hosts\nHosts this one has tokens for\n");
+    page.push_str(
+        ".SH ENVIRONMENT\n.TP\n\\fBEDITOR\\fR\nStarted by \\fBcluster \
+         edit\\fR\n.TP\n\\fBNO_COLOR\\fR\nDisables colours on a terminal\n",
+    );
+    page.push_str(
+        ".SH FILES\n.TP\n/etc/corosync/corosync.conf\nNodes, links and \
+         quorum\n.TP\n/var/lib/pcsd/known\\-hosts\nTokens for other hosts\n",
+    );
     page.push_str(".SH SEE ALSO\n.BR systole (8),\n.BR crm_mon (8),\n.BR sbd (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n");
     page
 }

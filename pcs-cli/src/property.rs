@@ -58,7 +58,7 @@ fn config(context: &mut Context, words: &[String]) -> Cli {
     if !further.is_empty() {
         let further: Vec<&str> = further.iter().map(|set| set.id.as_str()).collect();
         context.remark(&format!(
-            "only the set that commands change is shown, 'pcs cluster cib' shows {} as well",
+            "only the first property set is shown; 'pcs cluster cib' also shows {}",
             quoted(further)
         ));
     }

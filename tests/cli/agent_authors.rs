@@ -127,7 +127,10 @@ fn an_invalid_agent_test_request_is_refused() {
         ("resource agent test", "Usage: pcs resource agent test"),
         ("resource agent test ocf:mine:Nothing", "Nothing"),
         ("resource agent test ./nothing", "./nothing: "),
-        ("resource agent test ocf:test:Address ip", "'ip' is no parameter, use NAME=VALUE"),
+        (
+            "resource agent test ocf:test:Address ip",
+            "'ip' is not a valid parameter, use NAME=VALUE",
+        ),
         ("resource agent run nothing start -f cib.xml", "nothing"),
         ("resource agent", "Usage: pcs resource agent"),
     ] {

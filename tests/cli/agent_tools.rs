@@ -138,7 +138,7 @@ fn cibadmin_shows_ids_and_applies_the_xpath_to_each_command() {
     let line = "cibadmin --delete --xpath //primitive[@id='addr'] -X <node~id='9'/>";
     assert_eq!(home.tool(line, &[]), "");
     assert!(!home.document().contains("addr"));
-    assert!(home.tool("cibadmin -Q more", &[]).starts_with("cibadmin: `more` is no option\n"));
+    assert!(home.tool("cibadmin -Q more", &[]).starts_with("cibadmin: `more` is not an option\n"));
     assert!(home.tool("cibadmin -Q", &[("CIB_file", "none.xml")]).ends_with("exit 105\n"));
 }
 

@@ -55,7 +55,7 @@ fn a_missing_checkpoint_is_named_in_the_error() {
     for (line, output) in [
         (
             "view x",
-            "Error: unable to read the checkpoint: 'x' is no number of a checkpoint\nexit 1\n",
+            "Error: unable to read the checkpoint: 'x' is not a checkpoint number\nexit 1\n",
         ),
         ("diff 1 1", "Error: cannot diff a checkpoint against itself\nexit 1\n"),
     ] {
@@ -114,7 +114,7 @@ fn an_invalid_backup_is_refused_before_any_change() {
     let output = home.host("config restore cib.xml");
     assert!(
         output.starts_with(
-            "Error: unable to restore the cluster: this is no archive of 'pcs config backup'"
+            "Error: unable to restore the cluster: the file is not an archive of 'pcs config backup'"
         ),
         "{output}"
     );

@@ -114,7 +114,7 @@ fn an_invalid_desired_file_is_reported_and_changes_nothing() {
     for (text, error) in [
         (
             "<primitive/>",
-            "Error: a desired configuration begins with <cib> or <configuration>, this one begins with <primitive>; 'pcs export' makes one\nexit 1\n",
+            "Error: the file must begin with <cib> or <configuration>, not with <primitive>; 'pcs export' writes a valid file\nexit 1\n",
         ),
         (
             "{\"a\": ",
@@ -122,7 +122,7 @@ fn an_invalid_desired_file_is_reported_and_changes_nothing() {
         ),
         (
             "{\"cib\": 1}",
-            "Error: `bad` is not a configuration as 'pcs export' writes it: `cib` in the file is no object\nexit 1\n",
+            "Error: `bad` is not a configuration as 'pcs export' writes it: `cib` in the file must be an object\nexit 1\n",
         ),
         (
             "<configuration><nodes><node uname=\"ser3\"/></nodes></configuration>",
@@ -141,7 +141,8 @@ fn an_invalid_desired_file_is_reported_and_changes_nothing() {
     home.write("bad", unknown);
     let output = home.pcs("apply bad");
     assert!(
-        output.starts_with("Error: unknown section of the configuration: 'resourcen', known are: "),
+        output
+            .starts_with("Error: unknown section of the configuration: 'resourcen', allowed are: "),
         "{output}"
     );
     assert!(home.pcs("apply nothing.xml").contains("nothing.xml"));

@@ -83,7 +83,10 @@ fn usage_is_shown_for_invalid_arguments() {
 fn a_history_that_ends_before_it_begins_is_refused() {
     let output =
         TestDir::new().host("status history --from=2026-01-02~03:00 --to=2026-01-01~03:00");
-    assert_eq!(output, "Error: Option '--from' names a time after that of '--to'\nexit 1\n");
+    assert_eq!(
+        output,
+        "Error: The time of '--from' must not be later than the time of '--to'\nexit 1\n"
+    );
 }
 
 #[test]

@@ -35,7 +35,7 @@ fn uidgid_entries_are_added_and_removed() {
     );
     assert_eq!(
         home.host("cluster uidgid add uid=../ops"),
-        "Error: '../ops' is no name or number of a user or group\nexit 1\n"
+        "Error: '../ops' is not a valid name or ID of a user or group\nexit 1\n"
     );
     assert_eq!(home.host("cluster uidgid delete uid=ops"), "");
     assert_eq!(
@@ -145,7 +145,7 @@ fn certificate_token_and_quorum_device_commands_validate_their_arguments() {
     home.write("a.pem", "no certificate");
     assert_eq!(
         home.host("pcsd certkey a.pem a.pem"),
-        "Error: 'a.pem' holds no certificate in PEM\nexit 1\n"
+        "Error: 'a.pem' contains no certificate in PEM format\nexit 1\n"
     );
     assert_eq!(
         home.host("pcsd token-lifetime 30d -u ann"),
@@ -154,7 +154,7 @@ fn certificate_token_and_quorum_device_commands_validate_their_arguments() {
     assert_eq!(home.host("pcsd accept_token"), "Error: 1 argument required\nexit 1\n");
     assert_eq!(
         home.host("pcsd accept_token a.pem"),
-        "Error: 'a.pem' holds no token: it must have 32 to 256 characters\nexit 1\n"
+        "Error: 'a.pem' does not contain a valid token: a token has 32 to 256 characters\nexit 1\n"
     );
     assert_eq!(
         home.host("client local-auth 99999 -u a -p b"),

@@ -71,7 +71,7 @@ fn an_edited_text_that_is_refused_is_kept() {
     let home = TestDir::new();
     home.assert_silent(&[CREATE]);
     let output = home.shell("export TMPDIR=. EDITOR='sed -i s/type=/tpye=/'; pcs cluster edit");
-    let kept = output.lines().find_map(|line| line.strip_prefix("What you wrote is kept in "));
+    let kept = output.lines().find_map(|line| line.strip_prefix("Your edits are saved in "));
     let kept = kept.unwrap_or_else(|| panic!("{output}"));
     assert!(home.read(kept).contains("tpye=\"Address\""), "{output}");
     assert!(home.document().contains("type=\"Address\""), "{output}");

@@ -14,7 +14,7 @@ fn help_fits_a_screen_and_each_command_has_its_own() {
     assert!(help.lines().count() <= 40 && help.lines().all(|line| line.len() <= 80), "{help}");
     assert_eq!(
         home.host("help config checkpoint diff"),
-        "\nUsage: pcs config checkpoint diff...\n    checkpoint diff <number | live> <number | live> [--show-secrets]\n        Show what differs between two configurations\n"
+        "\nUsage: pcs config checkpoint diff...\n    checkpoint diff <number | live> <number | live> [--show-secrets]\n        Show the differences between two configurations\n"
     );
     assert_eq!(home.host("quorum expected-votes --help"), home.host("help quorum expected-votes"));
     assert_eq!(home.host("nonsense help"), home.host("nonsense"), "a word that is no area");
@@ -43,7 +43,10 @@ fn the_words_that_may_come_next_are_offered() {
         ("-f cib.xml resource failcount node=s", "node=ser1\tnode\nnode=ser2\tnode\n"),
         ("-f cib.xml tag delete N", "Night\ttag\n"),
         ("-f cib.xml status query resource W", "Web\tprimitive\n"),
-        ("-f cib.xml status query resource Web get-t", "get-type\tPrint the type\n"),
+        (
+            "-f cib.xml status query resource Web get-t",
+            "get-type\tPrint the type of the resource\n",
+        ),
         ("resource create A ocf:te", "ocf:test:Address\n"),
         ("resource create A ocf:test:Address i", "ip=\n"),
         ("resource create A address i", "ip=\n"),
@@ -53,7 +56,7 @@ fn the_words_that_may_come_next_are_offered() {
         ("resource create A ocf:test:Address --dis", "--disabled\n"),
         (
             "config checkpoint ",
-            "diff\tShow what differs between two configurations\nrestore\tMake a former configuration the present one\nview\tShow a former configuration\n",
+            "diff\tShow the differences between two configurations\nrestore\tRestore an earlier configuration\nview\tShow an earlier configuration\n",
         ),
         ("--bogus resource nonsense x", ""),
         ("-f missing.xml resource enable ", ""),

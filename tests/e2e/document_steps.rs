@@ -453,7 +453,7 @@ const FENCING: &[Step] = &[
     succeeds(1, "pcs stonith history", &["reboot of ser2 failed", "there is no fence device"]),
     succeeds(0, "pcs stonith history cleanup", &[]).then(1, "pcs stonith history", &["No fencing"]),
     succeeds(0, "pcs stonith sbd status", &["ser1: YES |  NO |  NO", "ser2: YES |  NO |  NO"]),
-    fails(0, "pcs stonith sbd config", &["No node has told"]),
+    fails(0, "pcs stonith sbd config", &["No node has reported"]),
     fails(0, "pcs stonith sbd enable", &["'/dev/watchdog' does not exist on node 'ser2'"]),
     succeeds(0, "head -c 261632 /dev/zero > /run/disk", &[]),
     fails(0, "pcs stonith sbd device setup device=/run/disk < /dev/null", &["use --yes"]),

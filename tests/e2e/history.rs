@@ -182,7 +182,7 @@ fn away(world: &mut World) -> TestResult {
     world.until_output(gone, "pcs status history web", &[changed, "stop of web", " with pcs: "])?;
     world.until_output(gone, &format!("pcs status history {name}"), &["is lost"])?;
     let output = world.run_ok(gone, "pcs status history web --to=2020-01-01")?;
-    ensure(output.stdout.starts_with("Nothing is known"), || output.stdout.clone())?;
+    ensure(output.stdout.starts_with("No events are recorded"), || output.stdout.clone())?;
     let why =
         ["web is stopped: it is disabled", "pcs resource enable web", "Recent events", changed];
     world.until_output(gone, "pcs resource explain web", &why)?;

@@ -27,7 +27,8 @@ pub struct Spec {
 /// The error returned when a string cannot be parsed as a [`Spec`].
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "`{0}` is no operation; write RESOURCE_TASK_INTERVAL@NODE=RC, like web_monitor_10000@node1=7"
+    "`{0}` is not a valid operation; write RESOURCE_TASK_INTERVAL@NODE=RC, like \
+     web_monitor_10000@node1=7"
 )]
 pub struct InvalidSpec(String);
 

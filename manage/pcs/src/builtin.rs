@@ -13,7 +13,7 @@ const CLUSTER: &[Row] = &[
         "0",
         "",
         false,
-        "How many actions run at once in the whole cluster; 0 lets it find out",
+        "Maximum number of parallel actions in the cluster; 0 means automatic",
     ),
     (
         "cluster-delay",
@@ -21,7 +21,7 @@ const CLUSTER: &[Row] = &[
         "60s",
         "",
         false,
-        "How much longer than its timeout an action may stay unanswered by another node",
+        "How long to wait for another node's response, in addition to the action's timeout",
     ),
     (
         "cluster-ipc-limit",
@@ -31,15 +31,15 @@ const CLUSTER: &[Row] = &[
         false,
         "How many messages a client may leave unread",
     ),
-    ("cluster-infrastructure", "string", "", "", false, "What nodes talk to each other with"),
-    ("cluster-name", "string", "", "", false, "The name of the cluster, for people and for rules"),
+    ("cluster-infrastructure", "string", "", "", false, "The messaging layer between the nodes"),
+    ("cluster-name", "string", "", "", false, "The name of the cluster, for display and for rules"),
     (
         "cluster-recheck-interval",
         "duration",
         "15min",
         "",
         false,
-        "How often the cluster looks again when nothing happens",
+        "How often the cluster rechecks its state when no event occurs",
     ),
     (
         "concurrent-fencing",
@@ -49,17 +49,17 @@ const CLUSTER: &[Row] = &[
         false,
         "Whether several nodes are fenced at once",
     ),
-    ("dc-version", "version", "", "", false, "The version of the node that decides"),
+    ("dc-version", "version", "", "", false, "The software version of the DC"),
     ("dc-deadtime", "duration", "20s", "", false, "How long to wait for other nodes at start-up"),
     ("election-timeout", "duration", "2min", "", true, "How long an election may take"),
-    ("enable-acl", "boolean", "false", "", false, "Whether access control lists hold"),
+    ("enable-acl", "boolean", "false", "", false, "Whether access control lists are enforced"),
     (
         "enable-startup-probes",
         "boolean",
         "true",
         "",
         false,
-        "Whether a starting node is asked what runs on it",
+        "Whether a starting node is probed for active resources",
     ),
     (
         "fence-reaction",
@@ -67,7 +67,7 @@ const CLUSTER: &[Row] = &[
         "stop",
         "stop|panic",
         false,
-        "What a node does that learns of its own fencing",
+        "How a node reacts when it is notified of its own fencing",
     ),
     (
         "fencing-limit",
@@ -75,8 +75,9 @@ const CLUSTER: &[Row] = &[
         "",
         "",
         false,
-        "How many members may be fenced within ten minutes before further ones wait for an operator; \
-         0 is no limit. Unless set, as many as the others have quorum without, at least one",
+        "How many members may be fenced within ten minutes before further ones wait for an \
+         operator; 0 means no limit. The default is the number of nodes that the cluster can \
+         lose and keep quorum, but at least one",
     ),
     (
         "join-finalization-timeout",
@@ -84,9 +85,16 @@ const CLUSTER: &[Row] = &[
         "30min",
         "",
         true,
-        "How long the end of a join may take",
+        "Timeout of the final phase of a node's join",
     ),
-    ("join-integration-timeout", "duration", "3min", "", true, "How long a join may take"),
+    (
+        "join-integration-timeout",
+        "duration",
+        "3min",
+        "",
+        true,
+        "Timeout of the first phase of a node's join",
+    ),
     (
         "load-threshold",
         "percentage",
@@ -109,7 +117,7 @@ const CLUSTER: &[Row] = &[
         "-1",
         "",
         false,
-        "How many migrations run at once on a node; -1 is no limit",
+        "How many migrations run at once on a node; -1 means no limit",
     ),
     (
         "no-quorum-policy",
@@ -125,9 +133,9 @@ const CLUSTER: &[Row] = &[
         "0",
         "",
         false,
-        "How many actions run at once on a node; 0 is twice its cores",
+        "How many actions run at once on a node; 0 means twice the number of its cores",
     ),
-    ("node-health-base", "score", "0", "", false, "The score a healthy node begins with"),
+    ("node-health-base", "score", "0", "", false, "The base health score of a node"),
     ("node-health-green", "score", "0", "", false, "The score of a health attribute that is green"),
     (
         "node-health-red",
@@ -167,16 +175,16 @@ const CLUSTER: &[Row] = &[
         "-1",
         "",
         false,
-        "How many inputs that led to errors are kept",
+        "How many scheduler inputs that led to errors are kept",
     ),
-    ("pe-input-series-max", "integer", "4000", "", false, "How many inputs are kept"),
+    ("pe-input-series-max", "integer", "4000", "", false, "How many scheduler inputs are kept"),
     (
         "pe-warn-series-max",
         "integer",
         "5000",
         "",
         false,
-        "How many inputs that led to warnings are kept",
+        "How many scheduler inputs that led to warnings are kept",
     ),
     (
         "placement-strategy",
@@ -192,7 +200,7 @@ const CLUSTER: &[Row] = &[
         "0",
         "",
         false,
-        "How much longer the fencing of the more important node waits",
+        "Additional delay before the node with the higher priority is fenced",
     ),
     (
         "shutdown-escalation",
@@ -210,7 +218,14 @@ const CLUSTER: &[Row] = &[
         false,
         "Whether resources of a node that is shut down wait for it",
     ),
-    ("shutdown-lock-limit", "duration", "0", "", false, "For how long they wait; 0 is for ever"),
+    (
+        "shutdown-lock-limit",
+        "duration",
+        "0",
+        "",
+        false,
+        "How long resources wait for a node that is shut down; 0 means no limit",
+    ),
     (
         "start-failure-is-fatal",
         "boolean",
@@ -219,14 +234,7 @@ const CLUSTER: &[Row] = &[
         false,
         "Whether one failed start bans a resource from the node",
     ),
-    (
-        "startup-fencing",
-        "boolean",
-        "true",
-        "",
-        true,
-        "Whether nodes never seen are fenced at start-up",
-    ),
+    ("startup-fencing", "boolean", "true", "", true, "Whether unseen nodes are fenced at start-up"),
     ("stonith-action", "select", "reboot", "reboot|off", false, "What fencing does to a node"),
     ("stonith-enabled", "boolean", "true", "", true, "Whether failed nodes are fenced"),
     (
@@ -235,7 +243,7 @@ const CLUSTER: &[Row] = &[
         "10",
         "",
         false,
-        "How often fencing is tried before it waits for a reason",
+        "How many times fencing may fail before the cluster stops retrying it immediately",
     ),
     ("stonith-timeout", "duration", "60s", "", false, "How long fencing may take"),
     (
@@ -244,7 +252,7 @@ const CLUSTER: &[Row] = &[
         "0",
         "",
         true,
-        "After which time a node with a watchdog counts as off",
+        "The time after which a lost node is assumed to be reset by its watchdog",
     ),
     ("stop-all-resources", "boolean", "false", "", false, "Whether all resources are stopped"),
     (
@@ -253,7 +261,7 @@ const CLUSTER: &[Row] = &[
         "true",
         "",
         false,
-        "Whether recurring actions are cancelled that are no longer configured",
+        "Whether recurring actions that are no longer configured are cancelled",
     ),
     (
         "stop-orphan-resources",
@@ -261,7 +269,7 @@ const CLUSTER: &[Row] = &[
         "true",
         "",
         false,
-        "Whether resources are stopped that are no longer configured",
+        "Whether resources that are no longer configured are stopped",
     ),
     (
         "symmetric-cluster",
@@ -285,7 +293,7 @@ const CLUSTER: &[Row] = &[
         "false",
         "",
         true,
-        "Whether a watchdog is there; the cluster sets this",
+        "Whether a watchdog is in use; the cluster sets this",
     ),
 ];
 
@@ -297,7 +305,7 @@ const PRIMITIVE: &[Row] = &[
         "true",
         "",
         false,
-        "Whether it may pull others along when it must move",
+        "Whether resources that it is colocated with may move to keep it running",
     ),
     (
         "target-role",
@@ -305,7 +313,7 @@ const PRIMITIVE: &[Row] = &[
         "Started",
         "Stopped|Started|Unpromoted|Promoted",
         false,
-        "Which role the cluster keeps it in",
+        "The role in which the cluster keeps the resource",
     ),
     ("is-managed", "boolean", "true", "", false, "Whether the cluster may start and stop it"),
     (
@@ -316,10 +324,31 @@ const PRIMITIVE: &[Row] = &[
         false,
         "Whether the cluster neither starts, stops nor monitors it",
     ),
-    ("resource-stickiness", "score", "", "", false, "How much it wants to stay where it is"),
-    ("requires", "select", "", "nothing|quorum|fencing|unfencing", false, "When it may be started"),
+    (
+        "resource-stickiness",
+        "score",
+        "",
+        "",
+        false,
+        "The score for keeping the resource on its current node",
+    ),
+    (
+        "requires",
+        "select",
+        "",
+        "nothing|quorum|fencing|unfencing",
+        false,
+        "The condition for starting the resource: nothing, quorum, fencing or unfencing",
+    ),
     ("migration-threshold", "score", "INFINITY", "", false, "How many failures ban it from a node"),
-    ("failure-timeout", "duration", "0", "", false, "When failures are forgotten; 0 is never"),
+    (
+        "failure-timeout",
+        "duration",
+        "0",
+        "",
+        false,
+        "The time after which failures expire; 0 means never",
+    ),
     (
         "multiple-active",
         "select",
@@ -335,7 +364,7 @@ const PRIMITIVE: &[Row] = &[
         "false",
         "",
         false,
-        "Whether the health of nodes does not matter",
+        "Whether the resource may run on unhealthy nodes",
     ),
     (
         "container-attribute-target",
@@ -345,8 +374,15 @@ const PRIMITIVE: &[Row] = &[
         false,
         "Where user-defined attributes of a bundle are looked up",
     ),
-    ("remote-node", "string", "", "", false, "The name of the guest node this resource is"),
-    ("remote-addr", "string", "", "", false, "Where the guest node is reached"),
+    (
+        "remote-node",
+        "string",
+        "",
+        "",
+        false,
+        "The name of the guest node that this resource provides",
+    ),
+    ("remote-addr", "string", "", "", false, "The address of the guest node"),
     ("remote-port", "port", "3121", "", false, "The port of the guest node"),
     (
         "remote-connect-timeout",
@@ -363,7 +399,8 @@ const PRIMITIVE: &[Row] = &[
         "",
         "",
         false,
-        "How long a remote, guest or bundle node may be silent; the default is the token",
+        "How long a remote, guest or bundle node may be unresponsive; the default is the token \
+         timeout",
     ),
 ];
 
@@ -393,7 +430,7 @@ const FENCING: &[Row] = &[
         false,
         "How to find out which nodes this device can fence",
     ),
-    ("pcmk_delay_max", "time", "0s", "", false, "A random delay before fencing, at most this"),
+    ("pcmk_delay_max", "time", "0s", "", false, "The maximum random delay before fencing"),
     (
         "pcmk_delay_base",
         "string",
@@ -408,7 +445,7 @@ const FENCING: &[Row] = &[
         "1",
         "",
         false,
-        "How many actions run at once on this device; -1 is no limit",
+        "How many actions run at once on this device; -1 means no limit",
     ),
 ];
 
@@ -445,9 +482,9 @@ pub fn options(class: OptionClass) -> Vec<Parameter> {
         OptionClass::Fencing => {
             let mut all: Vec<Parameter> = FENCING.iter().map(parameter).collect();
             for action in FENCE_ACTIONS {
-                let command = format!("What to run instead of '{action}'");
+                let command = format!("The agent action to run instead of '{action}'");
                 let timeout = format!("How long '{action}' may take");
-                let retries = format!("How often '{action}' is tried");
+                let retries = format!("How many times '{action}' is tried");
                 for (what, kind, default, text) in [
                     ("action", "string", action, command),
                     ("timeout", "time", "60s", timeout),

@@ -264,15 +264,15 @@ pub fn to_json(element: &Element) -> Value {
 /// A JSON value that does not describe an XML element. `parent` names the enclosing element.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShapeError {
-    #[error("the file begins with a text where an element is wanted")]
+    #[error("the file must begin with an element, not with text")]
     TextAtTop,
-    #[error("in {parent} is something else than an object with one name")]
+    #[error("each element in {parent} must be an object with exactly one key")]
     NotSingleKey { parent: String },
-    #[error("`{name}` in {parent} is no object")]
+    #[error("`{name}` in {parent} must be an object")]
     NotObject { name: String, parent: String },
-    #[error("`$children` of {parent} is no list")]
+    #[error("`$children` of {parent} must be a list")]
     ChildrenNotList { parent: String },
-    #[error("`{key}` of {parent} is no text")]
+    #[error("`{key}` of {parent} must be a string, a number or a boolean")]
     NotText { key: String, parent: String },
 }
 
@@ -340,11 +340,11 @@ mod tests {
             |text: &str| from_json(&serde_json::from_str(text).unwrap()).unwrap_err().to_string();
         assert_eq!(
             read(r#"{"cib": {"$children": [{"primitive": {"id": "a", "meta": {}}}]}}"#),
-            "`meta` of primitive a is no text"
+            "`meta` of primitive a must be a string, a number or a boolean"
         );
-        assert_eq!(read("[]"), "in the file is something else than an object with one name");
-        assert_eq!(read(r#"{"cib": {"$children": 5}}"#), "`$children` of cib is no list");
-        assert_eq!(read(r#"{"cib": 5}"#), "`cib` in the file is no object");
+        assert_eq!(read("[]"), "each element in the file must be an object with exactly one key");
+        assert_eq!(read(r#"{"cib": {"$children": 5}}"#), "`$children` of cib must be a list");
+        assert_eq!(read(r#"{"cib": 5}"#), "`cib` in the file must be an object");
     }
 
     #[test]

@@ -267,7 +267,7 @@ pub enum Message {
     IdInUse { id: String },
     #[error("unable to find operation id: {id}")]
     OperationIdNotFound { id: String },
-    #[error("Resource '{resource}' runs on several nodes: say which of them is meant")]
+    #[error("Resource '{resource}' runs on several nodes, specify one of them")]
     NodeNeededForSeveral { resource: String },
     #[error(
         "Requested action leaves the cluster with no enabled means to fence nodes, resulting in the cluster not being able to recover from certain failure conditions"
@@ -465,10 +465,11 @@ pub enum Message {
 
     // --- desired-state files (`pcs apply`) ---
     #[error(
-        "a desired configuration begins with <cib> or <configuration>, this one begins with <{root}>; 'pcs export' makes one"
+        "the file must begin with <cib> or <configuration>, not with <{root}>; 'pcs export' \
+         writes a valid file"
     )]
     NotADesiredFile { root: String },
-    #[error("unknown {} of the configuration: {}, known are: {}", plural(.names.len(), "section", "sections"), quoted(.names), quoted(.known))]
+    #[error("unknown {} of the configuration: {}, allowed are: {}", plural(.names.len(), "section", "sections"), quoted(.names), quoted(.known))]
     UnknownSections { names: Vec<String>, known: Vec<String> },
 
     // --- remote and guest nodes ---

@@ -148,7 +148,7 @@ impl AgentMetadata {
     pub fn parse(text: &str, name: &AgentName) -> Result<Self, NoMetadata> {
         let root = cib::parse(text).map_err(|error| NoMetadata { reason: error.to_string() })?;
         let agent = root.descendants().find(|e| e.name() == "resource-agent").ok_or_else(|| {
-            NoMetadata { reason: "there is no <resource-agent> in it".to_owned() }
+            NoMetadata { reason: "the <resource-agent> element is missing".to_owned() }
         })?;
         let mut metadata = Self {
             shortdesc: child_text(agent, "shortdesc")

@@ -27,7 +27,7 @@ pub enum UnknownEffect {
     #[error("Rule has more than one date expression")]
     SeveralDates,
     /// The date expression recurs, for example on certain hours or days.
-    #[error("Rule's date expression can be told for dates, ranges and years only")]
+    #[error("Rule's date expression can be evaluated only for dates, ranges and years")]
     Recurring,
 }
 

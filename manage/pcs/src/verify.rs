@@ -41,7 +41,11 @@ pub fn obsolete_properties(cib: &Element) -> Vec<String> {
     OBSOLETE
         .iter()
         .filter(|name| property::value(cib, name).is_some())
-        .map(|name| format!("the property '{name}' has gone; use 'pcs resource defaults update'"))
+        .map(|name| {
+            format!(
+                "the property '{name}' is no longer supported; use 'pcs resource defaults update'"
+            )
+        })
         .collect()
 }
 

@@ -103,7 +103,7 @@ fn answer(arguments: &[String]) -> ToolOutput {
         );
     }
     if let Some(word) = options.words.first().filter(|_| command != "empty") {
-        return usage(&format!("cibadmin: `{word}` is no option\n"));
+        return usage(&format!("cibadmin: `{word}` is not an option\n"));
     }
     if command == "empty" {
         return empty(&options);

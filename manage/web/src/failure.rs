@@ -73,7 +73,7 @@ impl FailureKind {
             Self::Forbidden => (403, "You may not do this"),
             Self::NotFound => (404, "Not found"),
             Self::MethodNotAllowed => (405, "This method is not allowed here"),
-            Self::Conflict => (409, "Another change came first"),
+            Self::Conflict => (409, "Conflict with another change"),
             Self::VersionMismatch => (412, "The configuration has changed"),
             Self::TooLarge => (413, "The request is too large"),
             Self::UnsupportedMediaType => (415, "The content type is not supported"),

@@ -243,7 +243,7 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
     let done = match (status.map_err(failed), edited) {
         (Err(error), _) | (_, Err(error)) => Err(error),
         (Ok(status), _) if !status.success() => {
-            fail("the editor ended with an error, nothing was changed")
+            fail("the editor exited with an error, nothing was changed")
         }
         (_, Ok(edited)) if is_changed => put_edited(context, &document, scope.as_deref(), &edited),
         _ => {
@@ -253,7 +253,7 @@ fn edit(context: &mut Context, words: &[String]) -> Cli {
     };
     if done.is_err() && is_changed {
         // Keep the edited file after an error, so that a typo does not cost the user all edits.
-        print_error(&format!("What you wrote is kept in {}", path.display()));
+        print_error(&format!("Your edits are saved in {}", path.display()));
     } else {
         // Ignore a failure to remove the temporary file, which is harmless.
         let _left = std::fs::remove_file(&path);

@@ -62,14 +62,14 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         return fail("give one name for the report, such as 'pcs cluster report /tmp/report'");
     };
     if context.has("--to") && !context.has("--from") {
-        return fail("Option '--to' needs '--from': from when is to be reported?");
+        return fail("Option '--to' requires '--from'");
     }
     let to =
         context.arguments.value("--to").map(parse_time).transpose()?.unwrap_or(Timestamp::now());
     let day_before = to.checked_sub(24.hours()).unwrap_or(to);
     let from = context.arguments.value("--from").map(parse_time).transpose()?.unwrap_or(day_before);
     if from > to {
-        return fail("Option '--from' names a time after that of '--to'");
+        return fail("The time of '--from' must not be later than the time of '--to'");
     }
     let span = Span { from, to };
     if context.has("--local") && destination == "-" {

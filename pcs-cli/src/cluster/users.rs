@@ -43,7 +43,7 @@ impl UidGid {
         };
         for name in [&admitted.uid, &admitted.gid] {
             if !good(name) {
-                return fail(format!("'{name}' is no name or number of a user or group"));
+                return fail(format!("'{name}' is not a valid name or ID of a user or group"));
             }
         }
         if admitted == Self::default() {
@@ -116,7 +116,7 @@ fn add(context: &mut Context, words: &[String]) -> Cli {
     let written =
         fs::create_dir_all(directory()).and_then(|()| replace(&path, new.text().as_bytes()));
     written.or_else(|error| fail(format!("Unable to write '{}': {error}", path.display())))?;
-    context.remark("the cluster's daemon on this host lets them in at its next start");
+    context.remark("the access takes effect when the cluster is next started on this host");
     Ok(())
 }
 

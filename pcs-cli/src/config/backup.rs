@@ -43,7 +43,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     let Some(file) = file else {
         if std::io::stdout().is_terminal() {
             return fail(
-                "an archive is nothing for a terminal, name a file: 'pcs config backup FILE'",
+                "refusing to write an archive to a terminal, specify a file: 'pcs config backup \
+                 FILE'",
             );
         }
         let packed = packed(context)?;
@@ -72,8 +73,8 @@ fn packed(context: &mut Context) -> Cli<Vec<u8>> {
     }
     if !files.iter().any(|file| file.name == "corosync.conf") {
         return fail(
-            "unable to create tarball: there is no corosync.conf, this host is no member of a \
-             cluster",
+            "unable to create tarball: there is no corosync.conf, so this host is not a member \
+             of a cluster",
         );
     }
     match DeviceCredentials::read(&hosts::paths()) {

@@ -92,7 +92,7 @@ fn masked<const N: usize>(context: &mut Context, documents: [&Element; N]) -> [E
 /// Reads the checkpoint with the number `typed`. `failure` is the prefix of the error message.
 fn read(context: &Context, typed: &str, failure: &str) -> Cli<Element> {
     let Ok(number) = typed.parse() else {
-        return fail(format!("{failure}: '{typed}' is no number of a checkpoint"));
+        return fail(format!("{failure}: '{typed}' is not a checkpoint number"));
     };
     cib_source::read(&context.session.host().checkpoint_path(Some(number)))
         .or_else(|error| fail(format!("{failure}: {}", error.chain())))

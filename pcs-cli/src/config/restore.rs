@@ -77,13 +77,15 @@ impl Backup {
         let mut files = match tarball::unpack(packed) {
             Ok(files) => files,
             Err(error) => {
-                return broken(format!("this is no archive of 'pcs config backup': {error}"));
+                return broken(format!(
+                    "the file is not an archive of 'pcs config backup': {error}"
+                ));
             }
         };
         let version = text(&mut files, "version.txt")?;
         if version.trim() != FORMAT_VERSION {
             return broken(format!(
-                "the backup has form '{}', only {FORMAT_VERSION} is known",
+                "the backup has format version '{}', but only {FORMAT_VERSION} is supported",
                 version.trim()
             ));
         }
@@ -92,7 +94,7 @@ impl Backup {
         let mut document = match cib::parse(&document) {
             Ok(document) => document,
             Err(error) => {
-                return broken(format!("the 'cib.xml' of the backup is no configuration: {error}"));
+                return broken(format!("the 'cib.xml' of the backup cannot be parsed: {error}"));
             }
         };
         // Replace the backup's stale status section with an empty one.
@@ -133,7 +135,7 @@ fn text(files: &mut Files, name: &str) -> Cli<String> {
         return fail(format!("unable to restore the cluster: there is no '{name}' in the backup"));
     };
     String::from_utf8(content)
-        .or_else(|_| fail(format!("unable to restore the cluster: '{name}' is no text")))
+        .or_else(|_| fail(format!("unable to restore the cluster: '{name}' is not valid UTF-8")))
 }
 
 /// Returns the name of this host among the nodes of the backup.
@@ -144,7 +146,8 @@ fn this_host(names: &[String]) -> Cli<String> {
     match names.iter().find(|name| **name == own || *name == short) {
         Some(name) => Ok(name.clone()),
         None => fail(format!(
-            "unable to restore the cluster: this host '{own}' is none of the backup's nodes: {}",
+            "unable to restore the cluster: this host '{own}' is not one of the backup's nodes: \
+             {}",
             quoted(names)
         )),
     }

@@ -32,7 +32,10 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
 fn unknown_command(area: &str, word: &str, commands: &[&str]) -> Cli {
     let near = model::nearest(word, commands.iter().copied());
     let near = near.map(|near| format!("; did you mean '{near}'?")).unwrap_or_default();
-    fail(format!("'pcs {area}' has no command '{word}', but: {}{near}", commands.join(", ")))
+    fail(format!(
+        "'pcs {area}' has no command '{word}'; its commands are: {}{near}",
+        commands.join(", ")
+    ))
 }
 
 fn find(cib: &cib::Element, id: &str) -> Cli<Director> {

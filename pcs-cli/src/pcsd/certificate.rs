@@ -30,12 +30,15 @@ impl CertificateAndKey {
         };
         let (certificate_text, key_text) = (read(certificate)?, read(key)?);
         let Ok(first) = CertificateDer::from_pem_slice(certificate_text.as_bytes()) else {
-            return fail(format!("'{}' holds no certificate in PEM", certificate.display()));
+            return fail(format!(
+                "'{}' contains no certificate in PEM format",
+                certificate.display()
+            ));
         };
         match pcsd_files::certified_key(certificate_text.as_bytes(), key_text.as_bytes()) {
             Ok(_) => {}
             Err(Defect::NoKey) => {
-                return fail(format!("'{}' holds no private key in PEM", key.display()));
+                return fail(format!("'{}' contains no private key in PEM format", key.display()));
             }
             Err(defect @ Defect::KeyMismatch) => {
                 return fail(format!("SSL certificate does not match the key: {defect}"));
@@ -66,9 +69,9 @@ pub(crate) fn load(context: &mut Context, words: &[String]) -> Cli {
         return fail("certificate and/or key already exists, use --force to overwrite");
     }
     hosts::local(Request::SetCerts, pair.fields(), hosts::LOCAL_TIMEOUT)?;
-    progress("Certificate and key updated, pcsd shows them from now on.");
+    progress("Certificate and key updated, pcsd uses them from now on.");
     context.warn(
-        "Hosts that know this one will refuse it until they are told: run 'pcs pcsd \
+        "Hosts that know the old certificate will refuse this host until you run 'pcs pcsd \
          sync-certificates' here, or 'pcs host auth' there",
     );
     Ok(())

@@ -45,7 +45,9 @@ fn accept_token(context: &mut Context, words: &[String]) -> Cli {
     read.or_else(|error| fail(format!("Unable to read the token '{file}': {error}")))?;
     let token = token.trim();
     if token.len() < 32 || u64::try_from(token.len()).is_ok_and(|length| length > TOKEN_MAX) {
-        return fail(format!("'{file}' holds no token: it must have 32 to {TOKEN_MAX} characters"));
+        return fail(format!(
+            "'{file}' does not contain a valid token: a token has 32 to {TOKEN_MAX} characters"
+        ));
     }
     let fields = vec![("token", token.to_owned())];
     hosts::local(Request::AcceptToken, fields, hosts::LOCAL_TIMEOUT).map(drop)
@@ -127,8 +129,7 @@ fn passwd(context: &mut Context, words: &[String]) -> Cli {
         [user] if user == SUPERUSER => {}
         _ => {
             return fail(format!(
-                "Only the password of '{SUPERUSER}' is kept by pcsd; those of other users are the \
-                 system's"
+                "pcsd stores only the password of '{SUPERUSER}'; use 'passwd' for other users"
             ));
         }
     }

@@ -80,7 +80,7 @@ pub(super) fn deauth(context: &mut Context, words: &[String]) -> Cli {
     let dropped = hosts::local(Request::DropTokens, fields, hosts::LOCAL_TIMEOUT)?;
     if !words.is_empty() && dropped.trim().parse() != Ok(words.len()) {
         return fail(format!(
-            "Not all of these tokens were given out by this host's pcsd. Tokens revoked: {}",
+            "Not all of these tokens were issued by this host's pcsd. Tokens revoked: {}",
             dropped.trim()
         ));
     }

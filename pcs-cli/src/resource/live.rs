@@ -12,7 +12,7 @@ use crate::context::{Cli, Context, Failure, fail};
 pub(super) fn debug(context: &mut Context, command: &str, words: &[String]) -> Cli {
     context.supports(&["--full", "--force", "-f"])?;
     if context.is_plan() {
-        return fail("what an agent does by hand can't be planned");
+        return fail("there is no plan for running an agent manually");
     }
     let action = command.strip_prefix("debug-").unwrap_or(command);
     let id = match words {

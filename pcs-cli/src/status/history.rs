@@ -25,7 +25,7 @@ pub(super) fn run(context: &mut Context, names: &[String]) -> Cli {
     // Only the text is shortened. A program that reads JSON selects the events itself.
     let is_full = context.has("--full") || format == "json";
     if from.zip(to).is_some_and(|(from, to)| from > to) {
-        return fail("Option '--from' names a time after that of '--to'");
+        return fail("The time of '--from' must not be later than the time of '--to'");
     }
     let limit = (from.is_none() && !is_full).then_some(DEFAULT_EVENT_COUNT);
     let request = HistoryRequest { names: names.to_vec(), from, to, is_full, limit };
@@ -66,7 +66,7 @@ fn wrap(entry: &Entry) -> String {
 
 /// Returns the message that is shown if no event matches. It names the filters that were given.
 fn no_events_text(request: &HistoryRequest) -> String {
-    let mut text = "Nothing is known to have happened".to_owned();
+    let mut text = "No events are recorded".to_owned();
     if !request.names.is_empty() {
         text.push_str(&format!(" to {}", request.names.join(" or ")));
     }
@@ -84,11 +84,11 @@ mod tests {
 
     #[test]
     fn an_empty_result_repeats_the_filters() {
-        assert_eq!(no_events_text(&HistoryRequest::default()), "Nothing is known to have happened");
+        assert_eq!(no_events_text(&HistoryRequest::default()), "No events are recorded");
         let names = vec!["web".to_owned(), "db".to_owned()];
         let from = Some(Time::from_unix_ms(0));
         let text = no_events_text(&HistoryRequest { names, from, ..HistoryRequest::default() });
         let since = clock::local(0);
-        assert_eq!(text, format!("Nothing is known to have happened to web or db since {since}"));
+        assert_eq!(text, format!("No events are recorded to web or db since {since}"));
     }
 }

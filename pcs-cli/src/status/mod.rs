@@ -79,7 +79,7 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
         return fail(format!("{}. {}", hold.reason, hold.advice));
     }
     fail(format!(
-        "the cluster can do nothing more: {} must be fenced before anything of it runs elsewhere",
+        "the cluster is blocked: {} must be fenced before its resources can run elsewhere",
         names.join(", ")
     ))
 }

@@ -101,7 +101,7 @@ pub(super) fn show_config(context: &mut Context, all: &[String]) -> Cli {
     let files: BTreeMap<String, Option<BTreeMap<String, String>>> =
         found.into_iter().map(|(name, text)| (name, text.map(|text| lines(&text)))).collect();
     let Some(first) = files.values().flatten().next() else {
-        return fail("No node has told its SBD configuration");
+        return fail("No node has reported its SBD configuration");
     };
     for (name, value) in first.iter().filter(|(name, _)| is_common(name)) {
         context.print(&format!("{name}={value}"));

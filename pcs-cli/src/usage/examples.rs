@@ -8,7 +8,7 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "cluster",
         "setup",
-        "Type 'pcs host auth' first. Each further addr= of a node is one more link.",
+        "Run 'pcs host auth' first. Each additional addr= of a node adds a link.",
         &[
             "pcs cluster setup mycluster ser1 ser2 --start --enable",
             "pcs cluster setup mycluster ser1 addr=10.0.0.1 addr=10.1.0.1 ser2 addr=10.0.0.2 addr=10.1.0.2",
@@ -33,7 +33,7 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "constraint",
         "location",
-        "A score below INFINITY is a wish, INFINITY outweighs all other wishes, and 'avoids' bans.",
+        "A score below INFINITY is a preference, INFINITY outweighs all preferences, and 'avoids' bans.",
         &[
             "pcs constraint location web prefers ser1=100",
             "pcs constraint location web avoids ser3",
@@ -42,7 +42,8 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "constraint",
         "order",
-        "The second resource starts after the first and stops before it. Where they run is for 'colocation' to say.",
+        "The second resource starts after the first and stops before it. Use 'colocation' to \
+         keep them on one node.",
         &[
             "pcs constraint order db then web",
             "pcs constraint order promote db-clone then start web",
@@ -51,7 +52,7 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "host",
         "auth",
-        "Type it on one node, with the names of all.",
+        "Run it on one node, with the names of all nodes.",
         &["pcs host auth ser1 ser2 -u hacluster"],
     ),
     (
@@ -75,7 +76,7 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "cleanup",
-        "Repair what made the resource fail first: 'pcs resource explain' says what that was.",
+        "Fix the cause of the failure first. 'pcs resource explain' shows it.",
         &["pcs resource cleanup", "pcs resource cleanup web"],
     ),
     (
@@ -87,9 +88,10 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "create",
-        "Options are the parameters of the agent: 'pcs resource describe AGENT' lists them. 'op' says how often the \
-         resource is monitored and how long its operations may take, 'meta' how the cluster treats it. The members of a \
-         group run on one node and start in their order.",
+        "Options are the parameters of the agent: 'pcs resource describe AGENT' lists them. \
+         'op' sets how often the resource is monitored and how long its operations may take, \
+         'meta' how the cluster treats it. The members of a group run on one node and start in \
+         their order.",
         &[
             "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24 op monitor interval=10s --group web",
             "pcs resource create proxy systemd:haproxy op monitor interval=10s --group web",
@@ -99,14 +101,15 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "debug-start",
-        "It tells what the agent says; --full shows each step of a shell script. The cluster should not run the resource \
-         meanwhile: disable it first, and stop it with 'debug-stop'.",
+        "It prints the agent's output; --full shows each step of a shell script. The cluster \
+         should not run the resource meanwhile: disable it first, and stop it with \
+         'debug-stop'.",
         &["pcs resource debug-start web --full"],
     ),
     (
         "resource",
         "explain",
-        "The first line is the answer. --node-down tells what would happen without a node.",
+        "The first line gives the reason. --node-down shows what would happen without a node.",
         &[
             "pcs resource explain",
             "pcs resource explain web",
@@ -116,8 +119,9 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "move",
-        "Without a node it leaves the one that it runs on. --promoted moves the primary of a promotable clone. A higher \
-         score elsewhere brings the resource back, unless resource-stickiness outweighs it.",
+        "If no node is given, the resource leaves its current node. --promoted moves the \
+         primary of a promotable clone. A higher score elsewhere brings the resource back, \
+         unless resource-stickiness outweighs it.",
         &[
             "pcs resource move web",
             "pcs resource move web ser2",
@@ -133,15 +137,16 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "update",
-        "The cluster restarts the resource if its agent cannot take the change while it runs; --plan tells. An empty \
-         value removes an option.",
+        "The cluster restarts the resource if its agent cannot apply the change while it runs; \
+         --plan shows this. An empty value removes an option.",
         &["pcs resource update ip ip=192.0.2.11", "pcs resource update ip op monitor interval=5s"],
     ),
     (
         "stonith",
         "create",
-        "Options are the parameters of the agent: 'pcs stonith describe AGENT' lists them. pcmk_host_list says which \
-         nodes the device can switch off. Test it with 'pcs stonith fence'.",
+        "Options are the parameters of the agent: 'pcs stonith describe AGENT' lists them. \
+         pcmk_host_list sets which nodes the device can switch off. Test it with 'pcs stonith \
+         fence'.",
         &[
             "pcs stonith create ipmi1 fence_ipmilan ip=10.0.9.1 username=admin password=SECRET lanplus=1 pcmk_host_list=ser1",
         ],

@@ -17,28 +17,28 @@ pub(crate) const AREAS: [(&str, &str); 25] = [
     ("cluster", "Set up, start and stop the cluster and its nodes"),
     ("resource", "Manage resources"),
     ("stonith", "Manage fence devices"),
-    ("constraint", "Manage where, with whom and in which order resources run"),
+    ("constraint", "Manage the location, colocation and order of resources"),
     ("property", "Manage properties of the cluster"),
     ("status", "Show the state of the cluster"),
-    ("config", "Show, back up and bring back all that is configured"),
-    ("apply", "Make the configuration as a file says"),
-    ("export", "Write the configuration as a file that can be applied"),
-    ("import", "Take over Heartbeat, ldirectord, keepalived, Piranha or crmsh"),
+    ("config", "Show, back up and restore the configuration"),
+    ("apply", "Apply the configuration in a file"),
+    ("export", "Export the configuration to a file that can be applied"),
+    ("import", "Import from Heartbeat, ldirectord, keepalived, Piranha or crmsh"),
     ("node", "Manage nodes: standby, maintenance, attributes"),
-    ("host", "Make hosts known to each other"),
+    ("host", "Authenticate hosts to each other"),
     ("quorum", "Show and manage quorum"),
     ("qdevice", "Manage a quorum device on this host"),
-    ("tag", "Manage names for several resources at once"),
+    ("tag", "Manage tags, which name several resources at once"),
     ("director", "Manage load balancers and their real servers"),
-    ("alert", "Manage programs that are told what happens"),
-    ("acl", "Manage who may change what"),
+    ("alert", "Manage alerts, which report cluster events"),
+    ("acl", "Manage access control lists"),
     ("cib", "Manage elements of the configuration"),
     ("pcsd", "Manage pcsd, the management daemon"),
     ("booth", "Manage booth, which gives tickets to clusters"),
     ("dr", "Manage disaster recovery"),
-    ("client", "Prove to be another user to this host's pcsd"),
-    ("completion", "Complete words of pcs in a shell"),
-    ("help", "Show this, or the usage of an area or a command"),
+    ("client", "Authenticate to this host's pcsd as another user"),
+    ("completion", "Print a shell completion script"),
+    ("help", "Show this help, or the usage of an area or a command"),
 ];
 
 /// Returns all commands in the order of the help: in each area, first those that describe actions.
@@ -54,13 +54,13 @@ pub(crate) fn commands() -> impl Iterator<Item = Row> {
 pub(crate) const GLOBAL: [(&str, &str); 10] = [
     ("-f", "Work on a file instead of the running cluster"),
     ("--corosync_conf", "Work on a corosync.conf instead of the cluster's own"),
-    ("--debug", "Tell more"),
-    ("--force", "Override what can be overridden"),
+    ("--debug", "Print more details"),
+    ("--force", "Override errors where possible"),
     ("--help", "Show usage"),
-    ("--hints", "Tell what may help, 'always' or 'never'; else only on a terminal"),
+    ("--hints", "Print hints 'always' or 'never'; by default only on a terminal"),
     ("--if-version", "Change the configuration only if it has the version that --plan named"),
-    ("--plan", "Say what a change would do, and do nothing"),
-    ("--request-timeout", "Give other hosts this many seconds to answer"),
+    ("--plan", "Show what a change would do, without applying it"),
+    ("--request-timeout", "Wait this many seconds for a response from another host"),
     ("--version", "Print the version"),
 ];
 
@@ -82,7 +82,12 @@ const SHARED_HEADINGS: [(&str, &str); 11] = [
 
 /// Returns the top-level usage text.
 pub(crate) fn main() -> String {
-    let mut text = "\nUsage: pcs [-f file] [-h] [commands]...\nControl and configure the cluster.\n\nOptions:\n    -h, --help         Show this and exit\n    -f file            Work on a file instead of the running cluster\n    --corosync_conf file  Work on a corosync.conf instead of the cluster's own\n    --force            Override what can be overridden\n    --version          Print the version\n    --fullhelp         Show the usage of every command\n\nCommands:\n".to_owned();
+    let mut text = "\nUsage: pcs [-f file] [-h] [commands]...\nControl and configure the \
+         cluster.\n\nOptions:\n    -h, --help         Show this help and exit\n    -f file            \
+         Work on a file instead of the running cluster\n    --corosync_conf file  Work on a \
+         corosync.conf instead of the cluster's own\n    --force            Override errors \
+         where possible\n    --version          Print the version\n    --fullhelp         Show \
+         the usage of every command\n\nCommands:\n".to_owned();
     for (area, about) in AREAS {
         text.push_str(&format!("    {area:<11} {about}\n"));
     }

@@ -265,7 +265,7 @@ impl Browser {
 
     /// Returns the commands that the open plan shows.
     pub(super) fn commands(&mut self) -> TestResult<String> {
-        self.see(&["The same in a shell"])?;
+        self.see(&["Equivalent commands"])?;
         Ok(self.texts(".command code")?.join("\n"))
     }
 

@@ -82,8 +82,9 @@ pub(super) fn local_node<'a>(conf: &'a Conf, path: &Path) -> Result<&'a NodeEntr
     conf.local_node(&host_name, &local, resolve).ok_or_else(|| {
         let names: Vec<&str> = conf.nodes.values().map(|node| node.name.as_str()).collect();
         fatal(format!(
-            "{} names {}, and this host is none of them (its name is {host_name}, its addresses \
-             {}); use one of these for a node in that file, or set up the cluster again",
+            "{} names {}, and this host is not one of them (its name is {host_name}, its \
+             addresses {}); use one of these for a node in that file, or set up the cluster \
+             again",
             path.display(),
             names.join(", "),
             local.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")

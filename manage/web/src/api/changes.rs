@@ -73,7 +73,7 @@ pub(super) fn put_configuration(context: &mut Context) -> Result<Reply> {
 
 pub(super) fn task(context: &mut Context) -> Result<Reply> {
     Query::new(context, &[])?;
-    let missing = || Failure::not_found("There is no such task of yours on this host.");
+    let missing = || Failure::not_found("This host has no such task for your account.");
     json(context.request.task.as_ref().ok_or_else(missing)?)
 }
 

@@ -87,7 +87,7 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
     html! {
         @for warning in warnings { p.notice.warning { (warning) } }
         h2 { "What will happen" }
-        @if is_empty { p { "Nothing. The cluster is already as you ask." } }
+        @if is_empty { p { "Nothing. The cluster is already in the requested state." } }
         @if !effects.is_empty() { ul.effects { @for effect in effects { li { (effect) } } } }
         @for (number, &(at, step)) in (1_usize..).zip(&shown) {
             @if shown.len() > 1 { h3.plan-step { "Step " (number) " of " (shown.len()) } }
@@ -102,7 +102,7 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
                 pre { @for line in &changes { (line.trim_start()) "\n" } }
             }
         }
-        h2 { "The same in a shell" }
+        h2 { "Equivalent commands" }
         (ui::commands(commands))
     }
 }

@@ -94,7 +94,7 @@ fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: boo
         _ if changing > 0 => {
             (State::Changing, "The cluster is starting or stopping resources".to_owned())
         }
-        _ if is_filtered => (State::Well, "All that you may see is well".to_owned()),
+        _ if is_filtered => (State::Well, "No problems in the parts that you may see".to_owned()),
         _ => (State::Well, "All is well".to_owned()),
     };
     let counts = [

@@ -17,7 +17,7 @@ use crate::resource::live;
 pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--as-cluster", "--full", "-f"])?;
     if context.is_plan() {
-        return fail("what an agent does by hand can't be planned");
+        return fail("there is no plan for running an agent manually");
     }
     let [id, action] = words else {
         return Err(Failure::Usage { area: "resource", command: "agent run" });
@@ -45,7 +45,10 @@ pub(super) fn run(context: &mut Context, words: &[String]) -> Cli {
     let inherited = match lrmd::manual_run::executor_environment() {
         Some(environment) => environment,
         None => {
-            context.warn("no executor runs on this host, so what it inherits from systemd is missing in the agent's environment");
+            context.warn(
+                "no executor runs on this host, so the agent's environment lacks the variables \
+                 that the executor inherits from systemd",
+            );
             Default::default()
         }
     };
@@ -107,7 +110,7 @@ fn operation(cib: &Element, primitive: &Element, node: &str, action: &str) -> Cl
     let parameters = read((action, interval_ms)).or_else(|| read(("monitor", 0)));
     let Some(parameters) = parameters else {
         return fail(format!(
-            "'{id}' can't run on node '{node}', which the configuration does not know"
+            "'{id}' can't run on node '{node}', which is not in the configuration"
         ));
     };
     let agent = AgentName::of(primitive);

@@ -23,27 +23,27 @@ const RUNS: &[i32] = &[0, 190];
 const RUNS_PROMOTED: &[i32] = &[8, 191];
 
 const FIRST: [Rule; 8] = [
-    rule(NO_ACTION, &[3], "an unknown action is answered with 3 (unimplemented feature)"),
+    rule(NO_ACTION, &[3], "an unknown action returns 3 (unimplemented feature)"),
     rule("validate-all", OK, "the parameters are valid"),
     rule("monitor", &[7], "before the first start nothing runs"),
-    rule("stop", OK, "stopping what does not run succeeds"),
+    rule("stop", OK, "stopping a stopped resource succeeds"),
     rule("start", OK, "the start succeeds"),
     rule("monitor", RUNS, "after the start it runs"),
-    rule("start", OK, "starting what runs succeeds"),
+    rule("start", OK, "starting a running resource succeeds"),
     rule("monitor", RUNS, "after the second start it still runs"),
 ];
 
 const PROMOTION: [Rule; 6] = [
     rule("promote", OK, "the promotion succeeds"),
     rule("monitor", RUNS_PROMOTED, "after the promotion it runs promoted"),
-    rule("promote", OK, "promoting what is promoted succeeds"),
+    rule("promote", OK, "promoting a promoted resource succeeds"),
     rule("demote", OK, "the demotion succeeds"),
     rule("monitor", RUNS, "after the demotion it runs unpromoted"),
-    rule("demote", OK, "demoting what is not promoted succeeds"),
+    rule("demote", OK, "demoting an unpromoted resource succeeds"),
 ];
 
 const RELOAD: [Rule; 2] = [
-    rule("reload-agent", OK, "new parameters are taken over"),
+    rule("reload-agent", OK, "new parameters are applied"),
     rule("monitor", RUNS, "after the reload it still runs"),
 ];
 

@@ -17,9 +17,7 @@ const SCRIPT: &str = include_str!("own_host.sh");
 /// Returns an error if the sandbox cannot be created or exits before the test ends.
 pub(super) fn test_agent(job: &Job, mut on_step: impl FnMut(Step)) -> Result<(), String> {
     if !nix::unistd::geteuid().is_root() {
-        return Err(
-            "an agent is tried as root, on a host of its own: run this with sudo".to_owned()
-        );
+        return Err("testing an agent in a sandbox requires root; run this with sudo".to_owned());
     }
     let ourselves = std::env::current_exe().map_err(|error| error.to_string())?;
     let request = serde_json::to_string(job).map_err(|error| error.to_string())?;
@@ -33,7 +31,8 @@ pub(super) fn test_agent(job: &Job, mut on_step: impl FnMut(Step)) -> Result<(),
         .stdout(Stdio::piped());
     let cannot = |error: io::Error| {
         format!(
-            "no host of its own can be made for the agent: {error}; 'unshare' and 'ip' are in util-linux and iproute2"
+            "unable to create a sandbox for the agent: {error}; 'unshare' and 'ip' are in \
+             util-linux and iproute2"
         )
     };
     let mut host = command.spawn().map_err(cannot)?;
@@ -47,7 +46,8 @@ pub(super) fn test_agent(job: &Job, mut on_step: impl FnMut(Step)) -> Result<(),
     for line in host.stdout.take().into_iter().flat_map(|out| BufReader::new(out).lines()) {
         let line = line.map_err(cannot);
         let read = |line: String| {
-            serde_json::from_str(&line).map_err(|error| format!("{error} in what it said: {line}"))
+            serde_json::from_str(&line)
+                .map_err(|error| format!("invalid output from the sandbox ({error}): {line}"))
         };
         match line.and_then(read) {
             Ok(step) => on_step(step),
@@ -63,7 +63,7 @@ pub(super) fn test_agent(job: &Job, mut on_step: impl FnMut(Step)) -> Result<(),
         return Err(error);
     }
     if steps == 0 || !status.success() {
-        return Err(format!("the host for the agent ended before the test did ({status})"));
+        return Err(format!("the sandbox exited before the test had finished ({status})"));
     }
     Ok(())
 }

@@ -56,7 +56,7 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
     for word in context.arguments.assigned.iter().chain(rest) {
         match word.split_once('=') {
             Some((name, value)) => parameters.push((name.to_owned(), value.to_owned())),
-            None => return fail(format!("'{word}' is no parameter, use NAME=VALUE")),
+            None => return fail(format!("'{word}' is not a valid parameter, use NAME=VALUE")),
         }
     }
     let (agent, file) = if agent.contains('/') {
@@ -68,7 +68,7 @@ fn job(context: &mut Context, agent: &str, rest: &[String]) -> Cli<Job> {
             env.find_agent(agent).map_err(|_| pcs::Failed::ReportedWithoutSummary)
         })?;
         if found.standard != "ocf" {
-            return fail(format!("{found} is no OCF agent; only these have rules to be tested by"));
+            return fail(format!("{found} is not an OCF agent; only OCF agents can be tested"));
         }
         (AgentSpec { class: found.standard, provider: found.provider, kind: found.kind }, None)
     };

@@ -73,11 +73,8 @@ pub(super) async fn run(job: Job, mut on_step: impl FnMut(&Step)) -> Result<(), 
     let bare = Job { parameters: Vec::new(), ..job.clone() };
     let document = document(&bare, &AgentMetadata::default());
     let mut trial = Trial { job, paths, document };
-    let about = Rule {
-        action: "meta-data",
-        wanted: &[0],
-        text: "the agent describes itself without any parameter",
-    };
+    let about =
+        Rule { action: "meta-data", wanted: &[0], text: "meta-data succeeds without parameters" };
     let (mut step, text) = trial.check_rule(&about).await?;
     let name = AgentName {
         standard: "ocf".to_owned(),
@@ -209,7 +206,7 @@ impl Trial {
                 wanted.join(" or ")
             ))
         } else {
-            Some(format!("it did not end by itself{reason}"))
+            Some(format!("it did not exit normally{reason}"))
         };
         let printed = finished.stdout.text();
         let step = Step {
@@ -264,7 +261,7 @@ impl Trial {
             let rule = Rule { action: "validate-all", wanted: &[2, 6], text: "" };
             let (mut step, _) = self.check_rule(&rule).await?;
             step.rule =
-                format!("without the required parameter {} nothing is valid", parameter.name);
+                format!("validation fails without the required parameter {}", parameter.name);
             on_step(&step);
         }
         Ok(())

@@ -39,8 +39,8 @@ fn balancer_view(context: &mut Context) -> Result<FormView> {
     }
     let view = FormView::new(Section::Balancers, "Add a load balancer", LIST, Vec::new());
     Ok(FormView { groups, ..view }.introduction(
-        "One node accepts the connections to an address and passes them to the servers that are \
-         well. If that node is lost, another one takes over.",
+        "One node accepts the connections to an address and passes them to the healthy servers. \
+         If that node is lost, another one takes over.",
     ))
 }
 

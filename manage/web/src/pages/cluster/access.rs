@@ -134,7 +134,7 @@ fn role_view(_: &mut Context) -> Result<FormView> {
         .introduction(
             "The right to change a resource or an alert is the right to run programs on the nodes.",
         )
-        .group(Group::open("Single parts", parts)))
+        .group(Group::open("Individual parts", parts)))
 }
 
 fn submit_role(_: &mut Context, input: &Input) -> Result<Submission> {

@@ -47,7 +47,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let list = html! {
         (problems::list(context, failures.iter().copied()))
         @if alerts.is_empty() {
-            (ui::empty("Add an alert to be told when a node is lost or a resource fails.", &kinds))
+            (ui::empty("Add an alert to be notified when a node is lost or a resource fails.", &kinds))
         }
         div.alerts { @for alert in &alerts { (card(context, alert, &failures)) } }
     };

@@ -26,7 +26,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     };
     let export = html! {
         p.secondary {
-            "The file is that of " code { "pcs export" } ", "
+            "The file is the output of " code { "pcs export" } ", "
             "with " code { (MASK) } " in place of each secret. "
             "For a backup that includes the secrets, run that command on a node."
         }

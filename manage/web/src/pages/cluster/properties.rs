@@ -153,7 +153,7 @@ fn view(
     first.extend(custom.map(|pair| pairs::field(&pair.name, &pair.value)));
     FormView::new(Section::Cluster, title, PROPERTIES, first)
         .introduction(
-            "An empty field stands for the default. Only the fields that you edit are changed.",
+            "An empty field means the default. Only the fields that you edit are changed.",
         )
         .group(Group::folded("All other settings", to_fields(rest)))
         .group(Group {

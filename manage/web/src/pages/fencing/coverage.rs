@@ -72,8 +72,8 @@ pub(super) fn render(
                 "The devices were asked at " (ui::time(cluster.time)) ". No node was fenced. "
                 a href="/fencing" { "Back to the live view" }
             } @else {
-                "This follows from the configuration and from past failures. "
-                "Ask the devices to verify it; that fences no node."
+                "This is derived from the configuration and from past failures. "
+                "Ask the devices to verify it. No node is fenced by this."
             }
         }
     };

@@ -70,7 +70,7 @@ fn view(context: &mut Context) -> Result<FormView> {
             .required(),
     ];
     Ok(FormView::new(Section::Fencing, "Add a fencing level", "/fencing", fields).introduction(
-        "The cluster tries the levels of a node from the lowest on. A level succeeds if all its \
+        "The cluster tries the levels of a node in ascending order. A level succeeds if all its \
          devices succeed. A node that has levels is fenced only by their devices.",
     ))
 }

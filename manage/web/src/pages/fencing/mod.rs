@@ -67,12 +67,13 @@ fn headline(is_on: bool, lost: &[&str], nodes: &[NodeCoverage]) -> Markup {
         (false, ..) => (
             State::Warning,
             "Fencing is off".to_owned(),
-            "If the nodes lose each other, a resource can run twice.",
+            "If the nodes lose contact, a resource can run on several nodes at once.",
         ),
         _ if !lost.is_empty() => (
             State::Failed,
             format!("Waiting for the fencing of {}", lost.join(", ")),
-            "Resources are recovered when the fencing succeeds, or when you confirm the node off.",
+            "Resources are recovered when the fencing succeeds, or when you confirm that the \
+             node is off.",
         ),
         (true, 1.., _) => (
             State::Failed,

@@ -71,7 +71,7 @@ fn view(_: &mut Context) -> Result<FormView> {
         ),
     ];
     Ok(FormView::new(Section::Fencing, "Enable sbd", "/fencing", fields).introduction(
-        "sbd guards all nodes from the next start of the cluster on. Nothing is restarted now.",
+        "sbd protects all nodes after the next start of the cluster. Nothing is restarted now.",
     ))
 }
 

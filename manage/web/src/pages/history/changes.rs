@@ -105,7 +105,7 @@ pub(super) fn difference(context: &mut Context) -> Result<Reply> {
                 }
             }
         }
-        (ui::section("command", "The same in a shell", &html! {}, &ui::commands(&[command])))
+        (ui::section("command", "Equivalent commands", &html! {}, &ui::commands(&[command])))
     };
     let back = html! { a.button href="/history/changes" { "All changes" } };
     let page = Page::new(Section::History, "Before and after", content);

@@ -94,7 +94,7 @@ impl Window {
         let tick = |second: i64| {
             let format = match step {
                 ..60 => "%H:%M:%S",
-                _ if step >= DAY || (second + offset) % DAY == 0 => "%b %-d",
+                _ if step >= DAY || (second + offset) % DAY == 0 => "%Y-%m-%d",
                 _ => "%H:%M",
             };
             let time = jiff::Timestamp::from_second(second).unwrap_or_default();

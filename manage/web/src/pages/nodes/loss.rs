@@ -97,7 +97,7 @@ fn render(
                     (State::Warning.label("off"))
                     span.secondary { ", so resources can run twice if " (node) " is still running" }
                 } @else if is_blocked || !keeps_quorum {
-                    "Do not count on it. You may have to confirm that " (node) " is off."
+                    "The fencing may fail. You may have to confirm that " (node) " is off."
                 } @else if let Some(one) = all.iter().find(|one| one.node == node) {
                     "By " (coverage::method(one))
                 } @else { "By stopping the resource in which the node runs" }

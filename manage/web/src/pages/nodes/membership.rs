@@ -91,7 +91,9 @@ fn contact(member: &group::NodeStatus, node: &NodeStatus, local: &str) -> Markup
         ContactState::Local => return html! { "This node serves the page" },
         _ if member.unreadable => (State::Failed, "unreadable", format!("for {local}")),
         ContactState::Mutual => (State::Well, "exchanged", format!("with {local}")),
-        ContactState::OneWay => (State::Failed, "one way", format!("(it does not hear {local})")),
+        ContactState::OneWay => {
+            (State::Failed, "one way", format!("(it receives nothing from {local})"))
+        }
         ContactState::Leaving => (State::Changing, "leaving", "the cluster".to_owned()),
         ContactState::Silent => (absence(node), "none", format!("reach {local}")),
     };

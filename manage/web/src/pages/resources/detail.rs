@@ -184,7 +184,7 @@ fn banner(report: &ExplainReport) -> Markup {
             @if let Some(simulated) = &report.simulated {
                 strong { "This is a simulation." }
                 " It shows what the cluster would do if it lost " (simulated.nodes_down.join(" and ")) ". "
-            } @else { strong { "This is the past." } " " }
+            } @else { strong { "This is a past state." } " " }
             @if let Some(decision) = &report.decision {
                 "The state is the one on which " (decision.node) " decided at " (ui::time(decision.time)) "."
             }

@@ -60,7 +60,7 @@ fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
         @if let Some(change) = &report.last_change { (last_change(change)) }
         @if let Some((cause, between)) = report.depends_on.split_last() {
             p {
-                "The first cause is at " (ui::resource_link(cause))
+                "The root cause is at " (ui::resource_link(cause))
                 @for (at, id) in between.iter().enumerate() {
                     (if at == 0 { ", which it needs through " } else { ", " }) (ui::resource_link(id))
                 }

@@ -78,7 +78,7 @@ fn groups(step: Step) -> Vec<Group> {
                 ("off", "No fencing for now: both machines may then take the address"),
                 ("device", "Add a fence device next: the load balancer starts after that"),
             ]);
-            let label = "If the machines lose each other";
+            let label = "If the machines lose contact";
             let fencing = Field::new(FENCING, label, FieldKind::Radio(choices)).help(
                 "A fence device, such as IPMI, lets one machine switch the other off. Without one, \
                  a broken link between them can break the clients' connections. The servers are \

@@ -44,7 +44,7 @@ pub(super) fn collect(machines: &[Machine], survey: &DirectorSurvey) -> Vec<Find
             let detail = "It is in the network of the machines, and no host responds there.";
             Finding::new(&subject, State::Well, "free", detail)
         } else {
-            let detail = format!("It is in no network of {}.", outside.join(" or "));
+            let detail = format!("It is outside the networks of {}.", outside.join(" or "));
             Finding::new(&subject, State::Failed, "in another network", detail)
         });
     }
@@ -70,7 +70,7 @@ fn of_machine(machine: &Machine) -> Finding {
         let advice = "Install the package nftables there. The default forwarding needs it.";
         return Finding::new(&subject, State::Failed, "lacks nftables", advice);
     }
-    let detail = format!("It answers at {address} and accepts the password.");
+    let detail = format!("It responds at {address} and accepts the password.");
     Finding::new(&subject, State::Well, "ready", detail)
 }
 
@@ -93,7 +93,7 @@ pub(super) fn render(findings: &[Finding], can_apply: bool) -> Markup {
             } @else {
                 (State::Failed.label(&format!("{} failed", ui::count(failed, "check"))))
                 span.secondary {
-                    "Correct the cause and check again" @if can_apply { ", or apply all the same" } "."
+                    "Correct the cause and check again" @if can_apply { ", or apply anyway" } "."
                 }
             }
         }

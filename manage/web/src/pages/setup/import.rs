@@ -229,7 +229,7 @@ impl Draft {
             }
             @for kind in RemarkKind::ALL { (remarks(&outcome.plan.remarks, kind)) }
             @if !commands.is_empty() {
-                h2 { "The commands that the files become" }
+                h2 { "Commands generated from the files" }
                 (ui::commands(&commands))
             }
             @match &preview {

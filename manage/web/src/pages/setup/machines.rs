@@ -54,7 +54,8 @@ pub(super) fn password_field(help: &str) -> Field {
 /// Returns the fields for the machines of a new cluster. `other` is the field of the second one.
 pub(super) fn groups(other: Field, cluster_name: &str) -> Vec<Group> {
     let password = password_field(
-        "The one with which you logged in. The machines log in to each other with it.",
+        "The password that you logged in with. The machines use it to authenticate to each \
+         other.",
     );
     let more = vec![
         Field::new(MORE, "More machines", FieldKind::Lines)
@@ -200,7 +201,7 @@ impl Candidate {
         }
         let may_differ = count > 1 && self.field.is_some() && self.password_field == PASSWORD;
         let advice = match may_differ {
-            true => " If it has a different one, unfold the fields below and enter it there.",
+            true => " If it has a different one, expand the fields below and enter it there.",
             false => "",
         };
         let message = format!("{} does not accept this password.{advice}", self.label);

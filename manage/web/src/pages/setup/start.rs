@@ -108,7 +108,7 @@ fn choices(context: &Context, host: &str) -> Page {
             ))
             (choice(
                 "An old file",
-                "Take over the configuration of Heartbeat, keepalived, ldirectord, Piranha or \
+                "Import the configuration of Heartbeat, keepalived, ldirectord, Piranha or \
                  crmsh. You see the result before anything changes.",
                 "Import files",
                 IMPORT_PATH,

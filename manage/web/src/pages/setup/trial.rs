@@ -56,7 +56,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             }
             @if lacks_device { (device_advice(context)) }
             @if director.node.is_some() && !is_running {
-                p { a href="/" { "The overview says what is missing." } }
+                p { a href="/" { "The overview shows what is missing." } }
             }
             (ui::section("servers", "Servers", &html! {}, &servers))
             @if is_running { (requests(director)) }
@@ -89,7 +89,7 @@ fn device_advice(context: &Context) -> Markup {
         p.introduction { "The cluster starts nothing until it can switch a lost machine off." }
         div.buttons {
             a.button.primary href="/agents?fencing=true" { "Add a fence device…" }
-            (ui::button(context, "Go on without fencing", &action::ClusterProperties { properties }.into()))
+            (ui::button(context, "Continue without fencing", &action::ClusterProperties { properties }.into()))
         }
     }
 }

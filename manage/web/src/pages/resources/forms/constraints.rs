@@ -185,7 +185,7 @@ fn set_view(context: &mut Context) -> Result<FormView> {
         Field::new("relation", "The resources", FieldKind::Radio(labelled(&kinds))).value("order"),
         Field::new("sets", "Sets", FieldKind::Lines)
             .required()
-            .help("Write one set on each line, with blanks between its resources."),
+            .help("Write one set on each line, with spaces between its resources."),
         Field::new(
             "independent",
             "The resources within a line do not depend on each other",

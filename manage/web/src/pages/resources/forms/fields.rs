@@ -27,7 +27,7 @@ const COMMON_FOR_FENCING: &[&str] = &["ip", "username", "password", "lanplus", "
 
 /// The options with which the cluster selects and delays a fence device, with their help.
 pub(super) const FENCE_TARGETS: [(&str, &str); 3] = [
-    ("pcmk_host_list", "The nodes that this device can switch off, separated by blanks."),
+    ("pcmk_host_list", "The nodes that this device can switch off, separated by spaces."),
     (
         "pcmk_host_map",
         "Use this instead if the device knows the nodes by other names or by outlet numbers, \

@@ -127,9 +127,11 @@ fn settings_view(context: &mut Context) -> Result<FormView> {
     current.private = client::agent_files::private_parameters(&agent);
     let metadata = context.session.host().agents.metadata(&agent);
     let introduction = match &metadata {
-        Ok(_) => "An emptied field returns to the agent's default. \
-                  The plan shows whether a restart follows."
-            .to_owned(),
+        Ok(_) => {
+            "A cleared field returns to the agent's default. The plan shows whether a restart \
+             follows."
+                .to_owned()
+        }
         Err(error) => format!("The agent {agent} cannot describe its settings: {}.", error.reason),
     };
     let is_common = |one: &Parameter| {
@@ -179,8 +181,8 @@ fn meta_view(context: &mut Context) -> Result<FormView> {
     let form = target
         .form(format!("Cluster options of {}", target.id), first.collect())
         .introduction(
-            "These meta attributes tell the cluster how to treat the resource. \
-             An emptied field returns to the default.",
+            "These meta attributes tell the cluster how to treat the resource. A cleared field \
+             returns to the default.",
         )
         .group(Group::folded("More options", folded));
     if !is_primitive {
