@@ -155,53 +155,64 @@ fn push(context: &mut Context, words: &[String]) -> Cli {
             cib::patch::apply(&before, &patch)
                 .or_else(|error| fail(format!("unable to push cib: {error}")))?
         }
-        (None, Some(scope)) => {
-            let part = if new.name() == scope {
-                Some(new)
-            } else {
-                new.descendants().find(|e| e.name() == scope).cloned()
-            };
-            let Some(part) = part else {
-                return fail(format!("unable to push cib, scope '{scope}' not present in new cib"));
-            };
-            let mut after = before.clone();
-            let configuration = after.child_or_insert("configuration");
-            if scope == "configuration" {
-                *configuration = part;
-            } else {
-                *configuration.child_or_insert(scope) = part;
-            }
-            after
-        }
-        (None, None) => {
-            if new.name() != "cib" {
-                return fail(format!("unable to push cib: '{file}' begins with <{}>", new.name()));
-            }
-            let (now, given) = (Version::of(&before), Version::of(&new));
-            let is_older = (given.admin_epoch, given.epoch) < (now.admin_epoch, now.epoch);
-            if is_older {
-                context.remark(&format!(
-                    "'{file}' is of version {}.{}, and the configuration is of {}.{} now; push only your change with 'pcs cluster cib-push {file} diff-against=<the file before your change>'",
-                    given.admin_epoch, given.epoch, now.admin_epoch, now.epoch
-                ));
-                return fail(
-                    "Unable to push to the CIB because pushed configuration is older than existing one. If you are sure you want to push this configuration, try to use --config to replace only configuration part instead of whole CIB. Otherwise get current configuration by running command 'pcs cluster cib' and update that.",
-                );
-            }
-            let mut after = before.clone();
-            // Only the configuration section is replaced, because the cluster owns the rest.
-            match new.child("configuration") {
-                Some(configuration) => {
-                    *after.child_or_insert("configuration") = configuration.clone();
-                }
-                None => return fail(format!("unable to push cib: '{file}' has no configuration")),
-            }
-            after
-        }
+        (None, Some(scope)) => with_scope(&before, new, scope)?,
+        (None, None) => with_configuration(context, &before, &new, &file)?,
     };
     context.push(&before, &after)?;
     context.progress("CIB updated");
     context.wait_until_done(wait)
+}
+
+/// Returns `before` with the section `scope` of `new`.
+fn with_scope(before: &Element, new: Element, scope: &str) -> Cli<Element> {
+    let part = if new.name() == scope {
+        Some(new)
+    } else {
+        new.descendants().find(|e| e.name() == scope).cloned()
+    };
+    let Some(part) = part else {
+        return fail(format!("unable to push cib, scope '{scope}' not present in new cib"));
+    };
+    let mut after = before.clone();
+    let configuration = after.child_or_insert("configuration");
+    if scope == "configuration" {
+        *configuration = part;
+    } else {
+        *configuration.child_or_insert(scope) = part;
+    }
+    Ok(after)
+}
+
+/// Returns `before` with the configuration of `new`, unless `new` is older.
+fn with_configuration(
+    context: &mut Context,
+    before: &Element,
+    new: &Element,
+    file: &str,
+) -> Cli<Element> {
+    if new.name() != "cib" {
+        return fail(format!("unable to push cib: '{file}' begins with <{}>", new.name()));
+    }
+    let (now, given) = (Version::of(before), Version::of(new));
+    let is_older = (given.admin_epoch, given.epoch) < (now.admin_epoch, now.epoch);
+    if is_older {
+        context.remark(&format!(
+            "'{file}' is of version {}.{}, and the configuration is of {}.{} now; push only your change with 'pcs cluster cib-push {file} diff-against=<the file before your change>'",
+            given.admin_epoch, given.epoch, now.admin_epoch, now.epoch
+        ));
+        return fail(
+            "Unable to push to the CIB because pushed configuration is older than existing one. If you are sure you want to push this configuration, try to use --config to replace only configuration part instead of whole CIB. Otherwise get current configuration by running command 'pcs cluster cib' and update that.",
+        );
+    }
+    let mut after = before.clone();
+    // Only the configuration section is replaced, because the cluster owns the rest.
+    match new.child("configuration") {
+        Some(configuration) => {
+            *after.child_or_insert("configuration") = configuration.clone();
+        }
+        None => return fail(format!("unable to push cib: '{file}' has no configuration")),
+    }
+    Ok(after)
 }
 
 fn upgrade(context: &mut Context, words: &[String]) -> Cli {

@@ -41,31 +41,37 @@ pub(crate) fn failcount(context: &mut Context, words: &[String]) -> Cli {
     if context.as_json(|| serde_json::json!({ "failcounts": counts }))? {
         return Ok(());
     }
+    print_fail_counts(context, &words, &counts);
+    Ok(())
+}
+
+/// Prints fail counts by resource and node, under headings that name the filter.
+fn print_fail_counts(context: &mut Context, filter: &FailureFilter, counts: &[FailCount]) {
     let mut what = String::new();
-    if let Some(operation) = &words.operation {
+    if let Some(operation) = &filter.operation {
         what.push_str(&format!(" for operation '{operation}'"));
-        if let Some((interval, _)) = &words.interval {
+        if let Some((interval, _)) = &filter.interval {
             what.push_str(&format!(" with interval '{interval}'"));
         }
         what.push_str(" of");
     } else {
         what.push_str(" for");
     }
-    let on = words.node.as_ref().map(|node| format!(" on node '{node}'")).unwrap_or_default();
+    let on = filter.node.as_ref().map(|node| format!(" on node '{node}'")).unwrap_or_default();
     if counts.is_empty() {
-        match &words.resource {
+        match &filter.resource {
             Some(resource) => {
                 context.print(&format!("No failcounts{what} resource '{resource}'{on}"))
             }
-            None if words.operation.is_some() => {
+            None if filter.operation.is_some() => {
                 context.print(&format!("No failcounts{}{on}", what.trim_end_matches(" of")));
             }
             None => context.print(&format!("No failcounts{on}")),
         }
-        return Ok(());
+        return;
     }
     let mut by_resource: BTreeMap<&str, BTreeMap<&str, Vec<&FailCount>>> = BTreeMap::new();
-    for count in &counts {
+    for count in counts {
         by_resource.entry(&count.resource).or_default().entry(&count.node).or_default().push(count);
     }
     let full = context.has("--full");
@@ -86,5 +92,4 @@ pub(crate) fn failcount(context: &mut Context, words: &[String]) -> Cli {
         }
     }
     context.print_lines(&lines);
-    Ok(())
 }

@@ -185,36 +185,7 @@ pub fn add_with_rule(
     if let Subject::Resource(id) = subject {
         super::check_in_set(env, id, force);
     }
-    if let Some(id) = &typed.constraint_id {
-        env.check_new_id(id, "constraint id");
-    }
-    let discovery = nvset::get(&typed.options, "resource-discovery").map(str::to_owned);
-    if let Some(value) = discovery.as_ref().filter(|value| !DISCOVERY.contains(&value.as_str())) {
-        let wanted = ValidValues::Choice(&DISCOVERY);
-        env.forceable(options::bad_value("resource-discovery", value, wanted), force);
-    }
-    if let Some(id) = &typed.rule_id {
-        env.check_new_id(id, "rule id");
-        if typed.constraint_id.as_ref() == Some(id) {
-            env.error(Message::IdAlreadyExists { id: id.clone() });
-        }
-    }
-    let get = |name: &str| nvset::get(&typed.options, name);
-    if let Some(score) = get("score")
-        && !options::is_score(score)
-    {
-        env.error(Message::InvalidScore { score: score.into() });
-    }
-    if get("score").is_some() && get("score-attribute").is_some() {
-        env.error(Message::MutuallyExclusive {
-            names: vec!["score".into(), "score-attribute".into()],
-            kind: "rule".into(),
-        });
-    }
-    if let Some(role) = get("role") {
-        let roles = ["Promoted", "Unpromoted"];
-        env.check_value("role", role, roles.contains(&role), ValidValues::Choice(&roles));
-    }
+    check_rule_options(env, typed, force);
     if text.is_empty() {
         env.error(Message::RuleMissing);
         return env.checked();
@@ -233,6 +204,7 @@ pub fn add_with_rule(
     }
     env.checked()?;
     let Some(expression) = expression else { return Err(Failed::Reported) };
+    let get = |name: &str| nvset::get(&typed.options, name);
     let id = typed.constraint_id.clone().unwrap_or_else(|| {
         ids::free(&env.cib, &ids::sanitize(&format!("location-{}", subject.text())))
     });
@@ -255,11 +227,44 @@ pub fn add_with_rule(
     };
     super::set::check_duplicates(env, "rsc_location", same, force);
     env.checked()?;
-    if let Some(value) = discovery {
+    if let Some(value) = get("resource-discovery") {
         constraint.set("resource-discovery", value);
     }
     env.section("constraints").push(constraint.with_child(rule));
     Ok(())
+}
+
+/// Reports the errors in the IDs and options of a constraint with a rule.
+fn check_rule_options(env: &mut Environment<'_>, typed: &RuleOptions, force: bool) {
+    let get = |name: &str| nvset::get(&typed.options, name);
+    if let Some(id) = &typed.constraint_id {
+        env.check_new_id(id, "constraint id");
+    }
+    if let Some(value) = get("resource-discovery").filter(|value| !DISCOVERY.contains(value)) {
+        let wanted = ValidValues::Choice(&DISCOVERY);
+        env.forceable(options::bad_value("resource-discovery", value, wanted), force);
+    }
+    if let Some(id) = &typed.rule_id {
+        env.check_new_id(id, "rule id");
+        if typed.constraint_id.as_ref() == Some(id) {
+            env.error(Message::IdAlreadyExists { id: id.clone() });
+        }
+    }
+    if let Some(score) = get("score")
+        && !options::is_score(score)
+    {
+        env.error(Message::InvalidScore { score: score.into() });
+    }
+    if get("score").is_some() && get("score-attribute").is_some() {
+        env.error(Message::MutuallyExclusive {
+            names: vec!["score".into(), "score-attribute".into()],
+            kind: "rule".into(),
+        });
+    }
+    if let Some(role) = get("role") {
+        let roles = ["Promoted", "Unpromoted"];
+        env.check_value("role", role, roles.contains(&role), ValidValues::Choice(&roles));
+    }
 }
 
 /// Removes location constraints by id.

@@ -23,31 +23,9 @@ pub fn clone(
     promotable: bool,
     force: bool,
 ) -> Outcome<String> {
-    let found = find(&env.cib, id);
-    if parent(&env.cib, id).is_some_and(|p| p.name() == "bundle") {
-        return Err(Failed::because(Message::CannotCloneBundled));
-    }
-    let Some(element) = found.filter(|e| matches!(e.name(), "primitive" | "group")) else {
-        let near = super::near(&env.cib, id).filter(|_| found.is_none());
-        return Err(Failed::because(Message::UnableToFindGroupOrResource { id: id.into(), near }));
-    };
+    let element = clonable(&env.cib, id)?;
     let holder = parent(&env.cib, id);
-    if holder.is_some_and(is_clone) {
-        return Err(Failed::because(if element.name() == "group" {
-            Message::CannotCloneClonedGroup
-        } else {
-            Message::AlreadyClone { id: id.into() }
-        }));
-    }
-    if is_stonith(element) {
-        return Err(Failed::because(Message::CannotCloneStonith { id: id.into() }));
-    }
     let holder_id = holder.and_then(Element::id).map(str::to_owned);
-    if holder.is_some_and(|h| {
-        h.name() == "group" && h.id().and_then(|id| parent(&env.cib, id)).is_some_and(is_clone)
-    }) {
-        return Err(Failed::because(Message::AlreadyClone { id: id.into() }));
-    }
     let has_typed_meta = !meta.is_empty();
     let mut meta = meta.clone();
     if promotable {
@@ -101,6 +79,35 @@ pub fn clone(
     }
     rename_in_constraints(env, id, &clone_id);
     Ok(clone_id)
+}
+
+/// Returns the primitive or group `id`, or an error if it cannot be cloned.
+fn clonable<'a>(cib: &'a Element, id: &str) -> Outcome<&'a Element> {
+    let found = find(cib, id);
+    if parent(cib, id).is_some_and(|p| p.name() == "bundle") {
+        return Err(Failed::because(Message::CannotCloneBundled));
+    }
+    let Some(element) = found.filter(|e| matches!(e.name(), "primitive" | "group")) else {
+        let near = super::near(cib, id).filter(|_| found.is_none());
+        return Err(Failed::because(Message::UnableToFindGroupOrResource { id: id.into(), near }));
+    };
+    let holder = parent(cib, id);
+    if holder.is_some_and(is_clone) {
+        return Err(Failed::because(if element.name() == "group" {
+            Message::CannotCloneClonedGroup
+        } else {
+            Message::AlreadyClone { id: id.into() }
+        }));
+    }
+    if is_stonith(element) {
+        return Err(Failed::because(Message::CannotCloneStonith { id: id.into() }));
+    }
+    if holder.is_some_and(|h| {
+        h.name() == "group" && h.id().and_then(|id| parent(cib, id)).is_some_and(is_clone)
+    }) {
+        return Err(Failed::because(Message::AlreadyClone { id: id.into() }));
+    }
+    Ok(element)
 }
 
 /// The clone options that require support from the agent.
