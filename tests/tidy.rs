@@ -595,6 +595,8 @@ fn log_lines_have_no_debug_output() {
 /// Code patterns that indicate a duplicated helper, each with the files that may contain it.
 const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
     ("Error::source(", &[]),
+    ("fn base_id(id", &["base/model/src/instance.rs"]),
+    ("struct Now ", &["base/model/src/time.rs"]),
     ("strsim::", &["base/model/src/nearest.rs"]),
     // Three of these files replace a path and sync its directory. The others rename files that need
     // not survive a power loss.

@@ -13,10 +13,9 @@ mod ticket;
 
 use std::collections::BTreeMap;
 
-pub use crate::base_id;
 use serde::{Deserialize, Serialize};
 
-use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime};
+use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime, base_id};
 
 pub use links::Linker;
 pub use lockspace::{LockspaceChange, LockspaceEvent};

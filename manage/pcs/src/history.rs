@@ -8,7 +8,7 @@ use cib::Element;
 pub fn forget(cib: &mut Element, resource: Option<&str>, node: Option<&str>, only_failed: bool) {
     let primitives = resource.map(|id| pengine::history_ids(cib, id));
     let is_selected = |id: &str| {
-        let base = id.split(':').next().unwrap_or(id);
+        let base = model::base_id(id);
         primitives.as_ref().is_none_or(|all| all.iter().any(|primitive| primitive == base))
     };
     let Some(status) = cib.child_mut("status") else { return };

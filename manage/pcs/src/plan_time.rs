@@ -33,14 +33,6 @@ fn agent_of(element: &Element) -> Agent<'_> {
     ["class", "provider", "type"].map(|name| element.get(name).unwrap_or_default())
 }
 
-/// Returns a resource id without its clone instance number.
-fn base(id: &str) -> &str {
-    match id.rsplit_once(':') {
-        Some((base, number)) if number.chars().all(|c| c.is_ascii_digit()) => base,
-        _ => id,
-    }
-}
-
 impl<'a> Times<'a> {
     /// Reads the operation history of the resources in `graph`, and of other resources that use the
     /// same agents.
@@ -49,7 +41,7 @@ impl<'a> Times<'a> {
         let dealt_with: Vec<&Element> =
             actions(graph).filter_map(|action| action.child("primitive")).collect();
         let ids: BTreeSet<&str> =
-            dealt_with.iter().filter_map(|primitive| primitive.id()).map(base).collect();
+            dealt_with.iter().filter_map(|primitive| primitive.id()).map(model::base_id).collect();
         let agents: BTreeSet<Agent<'_>> =
             dealt_with.iter().map(|primitive| agent_of(primitive)).collect();
         if ids.is_empty() {
@@ -60,7 +52,7 @@ impl<'a> Times<'a> {
             let node = state.get("uname").unwrap_or_default();
             let resources = state.at(&["lrm", "lrm_resources"]).into_iter();
             for resource in resources.flat_map(|list| list.children_named("lrm_resource")) {
-                let id = base(resource.id().unwrap_or_default());
+                let id = model::base_id(resource.id().unwrap_or_default());
                 let agent = agent_of(resource);
                 let place = ids.contains(id).then_some((id, node));
                 if place.is_some() || agents.contains(&agent) {
@@ -97,7 +89,7 @@ impl<'a> Times<'a> {
     /// Returns the expected duration of an operation. Prefers the last run on the same node, then
     /// runs on other nodes, then other resources with the same agent.
     fn get(&self, id: &str, agent: Agent<'_>, operation: &str, node: &str) -> Option<u64> {
-        let id = base(id);
+        let id = model::base_id(id);
         self.here
             .get(&(id, operation, node))
             .or_else(|| self.anywhere.get(&(id, operation)))

@@ -21,7 +21,7 @@ pub(crate) fn with_query(path: &str, pairs: &[(&str, &str)]) -> String {
 
 /// Returns the address of a resource. The number of a clone instance is ignored.
 pub(crate) fn resource(id: &str) -> String {
-    format!("/resources/{}", segment(id.split(':').next().unwrap_or(id)))
+    format!("/resources/{}", segment(model::base_id(id)))
 }
 
 pub(crate) fn node(name: &str) -> String {

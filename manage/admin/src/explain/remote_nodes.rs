@@ -14,7 +14,7 @@ const NODES_MAX: usize = 5;
 /// Removes the fencing of a remote node from the actions of its connection, which has the same name.
 pub(super) fn remove_fencing(connection: &mut Explanation) {
     let count = connection.actions.len();
-    connection.actions.retain(|action| !action.verb.starts_with("Fence"));
+    connection.actions.retain(|action| !action.is_fencing());
     if count > 0 && connection.actions.is_empty() {
         connection.still.get_or_insert(InactionReason::InPlace);
     }

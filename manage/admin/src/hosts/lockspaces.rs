@@ -108,7 +108,7 @@ impl Storage {
             }
             let (mut resources, mut has_controld) = (Vec::new(), false);
             for resource in active_on(&status.resources, &node) {
-                let id = resource.id.split(':').next().unwrap_or_default();
+                let id = model::base_id(&resource.id);
                 // An array need not be a clustered one.
                 let role = roles.iter().find(|(known, role)| *known == id && *role != Role::Raid);
                 has_controld |= role.is_some_and(|(_, role)| *role == Role::Controld);

@@ -25,7 +25,6 @@ fn family(cib: &Element, ids: &[String]) -> BTreeSet<String> {
 pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool) -> Vec<String> {
     let family = family(cib, disabled);
     let known: BTreeSet<&str> = super::all_ids(cib).into_iter().collect();
-    let base = |subject: &str| subject.split(':').next().unwrap_or(subject).to_owned();
     let of_bundle = |subject: &str| {
         !known.contains(subject)
             && disabled.iter().any(|id| {
@@ -37,7 +36,7 @@ pub fn affected(cib: &Element, disabled: &[String], stage: &Stage, strict: bool)
         .actions
         .iter()
         .filter(|action| strict || harmful(&action.verb))
-        .map(|action| base(&action.subject))
+        .map(|action| model::base_id(&action.subject).to_owned())
         .filter(|subject| !family.contains(subject) && !of_bundle(subject))
         .collect();
     all.into_iter().collect()

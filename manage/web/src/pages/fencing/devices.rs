@@ -81,7 +81,7 @@ fn monitor(
     asks_nodes: bool,
 ) -> Markup {
     let failures = state.snapshot.status.failed_operations.iter();
-    let failures = failures.filter(|one| one.resource.split(':').next() == Some(device.id()));
+    let failures = failures.filter(|one| model::base_id(&one.resource) == device.id());
     let failure = failures.max_by_key(|one| one.last_change);
     let is_healthy = !device.is_inactive() && !device.status.failed && !device.status.unclean;
     let last = state.live.as_ref().filter(|_| asks_nodes && is_healthy).and_then(|info| {

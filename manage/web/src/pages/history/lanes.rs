@@ -6,8 +6,8 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::history::Entry;
-use model::journal::{JournalEvent, base_id};
-use model::{BootId, ExecStatus, OcfCode};
+use model::journal::JournalEvent;
+use model::{BootId, ExecStatus, OcfCode, base_id};
 use status::time::Time;
 
 /// The state of a resource on one node.

@@ -6,7 +6,8 @@ use admin::explain::{ExplainError, ExplainInput, ExplainReport, ExplainRequest, 
 use admin::history::{Cause, Entry, HistoryRequest};
 use admin::status::ClusterState;
 use maud::{Markup, html};
-use model::journal::{JournalEvent, base_id};
+use model::base_id;
+use model::journal::JournalEvent;
 use status::clock;
 use status::seen::ClusterSnapshot;
 use status::time::Time;

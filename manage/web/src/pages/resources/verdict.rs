@@ -16,7 +16,7 @@ pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Markup {
     let (report, own_ids) = (view.report, view.own_ids());
     let is_own = |problem: &&Problem| {
         matches!(&problem.subject, Subject::Resource(id) | Subject::FenceDevice(id)
-            if own_ids.contains(id.split(':').next().unwrap_or(id)))
+            if own_ids.contains(model::base_id(id)))
     };
     let mut found: Vec<&Problem> = all_problems.iter().filter(is_own).collect();
     for problem in report.problems.iter().chain(report.waiting.iter().map(|wait| &wait.problem)) {
