@@ -1,6 +1,8 @@
 //! Tests that a paused or disconnected node causes no harm when it returns.
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
+use crate::status_problems::apply_remedy;
 use crate::world::{TestResult, World, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
@@ -47,7 +49,6 @@ fn short_tokens(world: &mut World) -> TestResult {
 }
 
 fn unblocked(world: &mut World) -> TestResult {
-    let cleanup = "pcs stonith history cleanup ser1";
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs cluster stop --all")?;
@@ -63,14 +64,13 @@ fn unblocked(world: &mut World) -> TestResult {
         ensure(!status.stdout.contains("never off"), || status.stdout.clone())?;
     }
     world.host(0).cut(0)?;
-    world.until_output(1, "pcs status", &["UNSAFE"])?;
+    world.until_problem(1, Kind::PeerNotFenced, &["ser1"])?;
     world.run_ok(1, "pcs stonith confirm ser1 --force")?;
     // Change the configuration on ser2, so that its copy is kept when the two nodes reconnect.
     world.run_ok(1, "pcs resource create two ocf:heartbeat:Dummy")?;
     world.host(0).reconnect(0)?;
     world.wait_online(1, 2)?;
-    world.until_output(1, "pcs status", &["ser1 was never off", cleanup])?;
-    world.run_ok(1, cleanup)?;
+    apply_remedy(world, 1, &world.until_problem(1, Kind::FencingRefuted, &["ser1"])?)?;
     world.until_absent(0, "pcs status", "never off")?;
     world.until_absent(1, "pcs status", "never off")
 }

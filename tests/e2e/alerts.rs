@@ -2,6 +2,7 @@
 //! its manual describes.
 
 use crate::needs::{Need, PYTHON};
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -62,7 +63,7 @@ fn own(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs alert create id=gone path=/nowhere/alert")?;
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     let home = world.wait_started(0, "one")?;
-    world.until_output(0, "pcs status", &["the alert gone", "(/nowhere/alert) failed"])?;
+    world.until_problem(0, Kind::AlertFailed, &["gone", "/nowhere/alert"])?;
     world.run_ok(0, "pcs alert delete gone")?;
     let name = world.name(home).to_owned();
     world.until_output(home, "cat /tmp/events", &[&format!("start of one on {name} ok")])?;

@@ -2,6 +2,7 @@
 //! explain a resource's placement.
 
 use crate::needs::NFTABLES;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -81,18 +82,23 @@ fn mismatched_settings(world: &mut World) -> TestResult {
     let key = "/etc/corosync/authkey";
     world.run_ok(odd, &format!("cp {key} /root/key && head -c 256 /dev/urandom > {key}"))?;
     world.run_ok(odd, "pcs cluster start")?;
-    let different = format!("{name} has a different cluster key than ser1 and ser2");
-    same(world, [0, 1], &[&different])?;
-    let remedy = format!("Copy /etc/corosync/authkey from ser1 to {name}");
-    world.until_output(odd, "pcs status", &[&different, &remedy])?;
-    let shown = warnings(world, 0)?;
-    ensure(shown.matches(" key").count() == 1, || shown.clone())?;
+    let mut found = Vec::new();
+    for host in 0..3 {
+        found.push(world.until_problem(host, Kind::KeyMismatch, &["ser1", "ser2", &name])?);
+    }
+    let agrees = |one: &serde_json::Value| {
+        one["subject"]["name"] == *name && one["remedy"] == found[0]["remedy"]
+    };
+    ensure(found.iter().all(agrees), || format!("{found:?}"))?;
+    same(world, [0, 1], &[&name])?;
+    world.until_problems(0, 1, Kind::KeyMismatch, &[])?;
     world.run_ok(odd, &format!("pcs cluster stop --force; cp /root/key {key}"))?;
-    world.until_absent(0, "pcs status", "cluster key")?;
+    world.until_no_problem(0, Kind::KeyMismatch)?;
     let conf = "/etc/corosync/corosync.conf";
     world.run_ok(odd, &format!("sed -i 's/cluster_name: .*/cluster_name: other/' {conf}"))?;
     world.run_ok(odd, "pcs cluster start")?;
-    same(world, [0, 1], &["has a different cluster_name"])?;
+    world.until_problem(0, Kind::ClusterNameMismatch, &[&name])?;
+    same(world, [0, 1], &[&name])?;
     world.run_ok(odd, "pcs cluster stop --force")?;
     world.run_ok(odd, &format!("sed -i 's/cluster_name: .*/cluster_name: mycluster/' {conf}"))?;
     let wall = "nft add table inet t && nft add chain inet t in '{ type filter hook input priority 0; }' \

@@ -10,6 +10,7 @@ use std::time::Duration;
 use nix::sched::{CloneFlags, setns};
 
 use crate::needs::QNETD;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure, pause};
@@ -106,7 +107,7 @@ fn faults(world: &mut World) -> TestResult {
         "pcs qdevice destroy net --force && pcs qdevice setup model net --start",
     )?;
     shown(world, "it is not signed by the CA")?;
-    let found = problem(world, 0, "quorum_device_certificate", &[])?;
+    let found = problem(world, 0, Kind::QuorumDeviceCertificate, &[])?;
     apply_remedy(world, 0, &found)?;
     qnetd.wait_for_votes(&world.cluster, 2)?;
 

@@ -2,6 +2,7 @@
 //! command leaves no partial changes.
 
 use crate::needs::PYTHON;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -115,8 +116,8 @@ fn wrong_configuration(world: &mut World) -> TestResult {
         world.run_ok(node, "pcs cluster start")?;
     }
     world.wait_online(0, 2)?;
-    world.until_output(0, "pcs status", &["authkey"])?;
-    world.until_output(2, "pcs status", &["authkey"])?;
+    world.until_problem(0, Kind::KeyMismatch, &["ser3"])?;
+    world.until_problem(2, Kind::KeyMismatch, &["ser3"])?;
     world.run_ok(2, "cp /run/key /etc/corosync/authkey; pcs cluster kill; pcs cluster start")?;
     world.wait_online(0, 3)
 }
@@ -155,11 +156,7 @@ fn full_disk(world: &mut World) -> TestResult {
         )?;
     }
     world.until_output(home, "cibadmin -Q", &["39min"])?;
-    world.until_output(
-        victim,
-        "pcs status",
-        &["cib.xml", "No space left", "/var/lib/pacemaker"],
-    )?;
+    world.until_problem(victim, Kind::WriteFailed, &["No space left", "/var/lib/pacemaker"])?;
     // The node must recover automatically once disk space is available.
     world.run_ok(victim, "rm /var/lib/pacemaker/full")?;
     world.until_absent(victim, "pcs status", "No space left")?;
@@ -179,12 +176,12 @@ fn full_disk(world: &mut World) -> TestResult {
             ),
         )?;
     }
-    world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
+    world.until_problem(victim, Kind::LogStopped, &["no space is left"])?;
     // Restart the node daemon while the disk is full. The node must rejoin and report the problem
     // again.
     let killed = world.host(victim).kill(&World::role("node"))?;
     ensure(killed == 1, || format!("{killed} node daemons"))?;
-    world.until_output(victim, "pcs status", &["no part in the log", "no space is left"])?;
+    world.until_problem(victim, Kind::LogStopped, &["no space is left"])?;
     world.wait_online(home, 3)?;
     world.until_output(home, "pcs status", &["good", "Started"])?;
     ensure(world.journal.length()? == before, || "the full disk touched a service".to_owned())?;

@@ -1,5 +1,6 @@
 //! Tests of power loss during a transition and of repeated power losses.
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
@@ -33,16 +34,13 @@ fn two_node_survivor(world: &mut World) -> TestResult {
         let other = 1 - home;
         world.crash(home)?;
         world.wait_started_on(other, "one", other)?;
-        world.until_output(
-            other,
-            "pcs status",
-            &["UNSAFE", "the same resources (since ", "OFFLINE"],
-        )?;
+        world.until_problem(other, Kind::PeerNotFenced, &[world.name(home)])?;
+        world.until_output(other, "pcs status", &["OFFLINE"])?;
         world.run_ok(other, "pcs resource update one op monitor interval=15s")?;
         world.cluster.reboot(home)?;
         world.wait_online(other, 2)?;
         world.wait_online(home, 2)?;
-        world.until_absent(other, "pcs status", "UNSAFE")?;
+        world.until_no_problem(other, Kind::PeerNotFenced)?;
         world.until_idle(other)?;
         world.until_idle(home)?;
     }

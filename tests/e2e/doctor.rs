@@ -3,6 +3,7 @@
 
 use serde_json::Value;
 
+use crate::problems::{Kind, is_problem};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, fail_test};
 
@@ -29,8 +30,8 @@ fn all_findings(world: &World, command: &str) -> TestResult<Vec<Value>> {
     Ok(all)
 }
 
-pub(crate) fn findings(world: &World, kind: &str) -> TestResult<Vec<Value>> {
-    Ok(all_findings(world, DOCTOR)?.into_iter().filter(|one| one["kind"] == kind).collect())
+pub(crate) fn findings(world: &World, kind: Kind) -> TestResult<Vec<Value>> {
+    Ok(all_findings(world, DOCTOR)?.into_iter().filter(|one| is_problem(one, kind, &[])).collect())
 }
 
 /// Waits until `pcs cluster doctor` reports nothing but notices and the effects of a busy test
@@ -43,25 +44,28 @@ fn wait_healthy(world: &World, command: &str) -> TestResult {
     world.wait("a healthy cluster", || Ok(all_findings(world, command)?.iter().all(is_harmless)))
 }
 
-/// Waits until `pcs cluster doctor` prints `words`, runs the command that it suggests for the
-/// problem `kind`, and waits until that problem is gone.
-fn cure(world: &World, kind: &str, words: &[&str]) -> TestResult {
-    world.until_output(0, DOCTOR, words)?;
-    let found = findings(world, kind)?;
-    let command = found.first().and_then(|one| one["remedy_details"]["command"].as_array());
+/// Waits until `pcs cluster doctor` reports a problem of this kind with all `names`, runs the command
+/// that it suggests, and waits until that problem is gone.
+fn cure(world: &World, kind: Kind, names: &[&str]) -> TestResult {
+    let mut found = None;
+    world.wait(&format!("{kind:?} {names:?}"), || {
+        found = all_findings(world, DOCTOR)?.into_iter().find(|one| is_problem(one, kind, names));
+        Ok(found.is_some())
+    })?;
+    let command = found.as_ref().and_then(|one| one["remedy_details"]["command"].as_array());
     let Some(command) = command.filter(|command| !command.is_empty()) else {
-        return fail_test(format!("{kind} has no command: {found:?}"));
+        return fail_test(format!("{kind:?} has no command: {found:?}"));
     };
     // Quote each argument for the shell by printing it as a JSON string. This works because none
     // has special characters.
     let command: Vec<String> = command.iter().map(Value::to_string).collect();
     world.run_ok(0, &command.join(" "))?;
-    world.wait(&format!("the end of {kind}"), || Ok(findings(world, kind)?.is_empty()))
+    world.wait(&format!("the end of {kind:?}"), || Ok(findings(world, kind)?.is_empty()))
 }
 
 fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith create power fence_lab")?;
-    cure(world, "fencing_disabled", &["fencing is off"])?;
+    cure(world, Kind::FencingDisabled, &[])?;
     world.wait_started(0, "power")?;
     world.expect_failure(0, DOCTOR, &["power has not fenced", "pcs stonith fence ser2"])?;
     world.run_ok(0, "pcs stonith fence ser2")?;
@@ -80,13 +84,13 @@ fn remedies(world: &mut World) -> TestResult {
     world.until_output(0, DOCTOR, &["Notice: ser3 is in standby"])?;
     wait_healthy(world, DOCTOR)?;
     world.run_ok(0, "pcs node standby ser2")?;
-    cure(world, "node_in_standby", &["ser2, ser3 are in standby", "take over from ser1"])?;
+    cure(world, Kind::NodeInStandby, &["ser1", "ser2", "ser3"])?;
     world.run_ok(0, "pcs property set maintenance-mode=true")?;
-    cure(world, "maintenance_mode", &["maintenance mode is on"])?;
+    cure(world, Kind::MaintenanceMode, &[])?;
     world.run_ok(0, "pcs cluster disable --all")?;
-    cure(world, "not_enabled_at_boot", &["no node starts the cluster at boot"])?;
+    cure(world, Kind::NotEnabledAtBoot, &[])?;
     world.run_ok(2, "sed -i 's/name: ser3/name: nodethree/' /etc/corosync/corosync.conf")?;
-    cure(world, "corosync_conf_differs", &["corosync.conf on the disk of ser3", "nodethree"])?;
+    cure(world, Kind::CorosyncConfDiffers, &["ser3", "nodethree"])?;
     world.run_ok(2, "cp -p /etc/corosync/authkey /run/key; echo x >> /etc/corosync/authkey")?;
     world.expect_failure(
         0,
@@ -100,13 +104,13 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create slow ocf:test:journal start_time=0.9")?;
     world.wait_started(0, "slow")?;
     world.run_ok(0, "pcs resource update slow op start timeout=1s")?;
-    cure(world, "timeout_too_short", &["a start of slow took", "its timeout is 1000 ms"])?;
+    cure(world, Kind::TimeoutTooShort, &["slow"])?;
     world.run_ok(0, "pcs resource delete slow")?;
 
     let home = world.wait_started(0, "web")?;
     world.wait("a restart loop", || {
         world.run(home, "rm -f /run/test-web")?;
-        Ok(!findings(world, "restart_loop")?.is_empty())
+        Ok(!findings(world, Kind::RestartLoop)?.is_empty())
     })?;
     world.run_ok(0, "pcs resource delete web")?;
     weak_points(world)?;
@@ -116,11 +120,11 @@ fn remedies(world: &mut World) -> TestResult {
 
 fn weak_points(world: &World) -> TestResult {
     world.run_ok(0, "pcs property set no-quorum-policy=ignore")?;
-    cure(world, "unsafe_quorum_policy", &["no-quorum-policy=ignore lets both partitions"])?;
+    cure(world, Kind::UnsafeQuorumPolicy, &[])?;
 
     world.run_ok(0, "pcs resource create spare ocf:test:journal --disabled")?;
     world.run_ok(0, "pcs resource op delete spare monitor")?;
-    cure(world, "resource_unmonitored", &["spare is not monitored"])?;
+    cure(world, Kind::ResourceUnmonitored, &["spare"])?;
 
     world.until_idle(0)?;
     let agents = "/usr/lib/ocf/resource.d/test";
@@ -128,21 +132,22 @@ fn weak_points(world: &World) -> TestResult {
     let missing = ["ser3 does not have the agent ocf:test:journal", "Install its package on ser3"];
     world.until_output(0, DOCTOR, &missing)?;
     world.run_ok(2, &format!("umount {agents}"))?;
-    world.wait("the return of the agent", || Ok(findings(world, "agent_missing")?.is_empty()))?;
+    world
+        .wait("the return of the agent", || Ok(findings(world, Kind::AgentMissing)?.is_empty()))?;
     world.run_ok(0, "pcs resource delete spare")?;
 
     world.host(1).cut(1)?;
     world.until_output(0, DOCTOR, &["link 1 of ser2", "is down", "Check its cable"])?;
     world.host(1).reconnect(1)?;
-    world.wait("the return of the link", || Ok(findings(world, "link_down")?.is_empty()))
+    world.wait("the return of the link", || Ok(findings(world, Kind::LinkDown)?.is_empty()))
 }
 
 /// Checks that `pcs cluster doctor` warns if the delays of the fence device `power` let two nodes
 /// fence each other at once. Unsets `pcmk_delay_base` at the end.
 pub(crate) fn fence_race(world: &World) -> TestResult {
-    cure(world, "fence_race", &["fence each other at once", "Let ser1 win"])?;
+    cure(world, Kind::FenceRace, &[])?;
     world.run_ok(0, "pcs stonith update power pcmk_delay_base=5s pcmk_delay_max=5s")?;
-    cure(world, "fence_race", &["both fencings have a delay of 5s"])?;
+    cure(world, Kind::FenceRace, &[])?;
     world.run_ok(0, "pcs stonith update power pcmk_delay_base=")?;
     world.until_idle(0)
 }
@@ -166,7 +171,7 @@ fn quorum(world: &World) -> TestResult {
     let next_loss = "without ser3, the next loss of a node (ser1 or ser2) ends quorum";
     world.until_output(0, DOCTOR, &[next_loss, "pcs cluster start ser3"])?;
     world.run_ok(0, "pcs cluster stop ser2 --force")?;
-    world.wait("the loss of quorum", || Ok(!findings(world, "no_quorum")?.is_empty()))?;
+    world.wait("the loss of quorum", || Ok(!findings(world, Kind::NoQuorum)?.is_empty()))?;
     world.expect_failure(0, DOCTOR, &["o quorum", "pcs cluster start"]).map(drop)
 }
 
@@ -194,7 +199,7 @@ fn fencing(world: &mut World) -> TestResult {
         "pcs resource explain x3 --node-down ser3",
         &["ser3 cannot be fenced"],
     )?;
-    cure(world, "node_unfenceable", &["ser3 cannot be fenced", "pcmk_host_list=ser1 ser2 ser3"])?;
+    cure(world, Kind::NodeUnfenceable, &["ser3"])?;
 
     world.run_ok(0, "pcs constraint location power avoids ser1")?;
     world.expect_output(
@@ -204,12 +209,12 @@ fn fencing(world: &mut World) -> TestResult {
     )?;
     world.run_ok(0, "pcs constraint location power avoids ser2")?;
     expect_plan(world, Some("location constraints forbid power on ser1 and ser2"))?;
-    cure(world, "node_unfenceable", &["forbid power", "pcs constraint delete location-power"])?;
+    cure(world, Kind::NodeUnfenceable, &["ser3", "power"])?;
 
     world.run_ok(0, "pcs stonith create spare fence_lab --disabled")?;
     world.run_ok(0, "pcs stonith level add 1 ser3 power spare")?;
     expect_plan(world, Some("level 1 needs spare"))?;
-    cure(world, "node_unfenceable", &["the fence device spare is disabled"])?;
+    cure(world, Kind::NodeUnfenceable, &["ser3", "spare"])?;
     world.run_ok(0, "pcs stonith level clear && pcs stonith delete spare")?;
     expect_plan(world, None)?;
 
@@ -229,5 +234,5 @@ fn fencing(world: &mut World) -> TestResult {
         world.run_ok(0, "pcs stonith fence ser3")?;
     }
     world.cluster.reboot(2)?;
-    world.wait("a repeated fencing", || Ok(!findings(world, "repeated_fencing")?.is_empty()))
+    world.wait("a repeated fencing", || Ok(!findings(world, Kind::RepeatedFencing)?.is_empty()))
 }

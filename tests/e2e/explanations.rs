@@ -3,6 +3,7 @@
 
 use serde_json::Value;
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, elements, ensure, fail_test};
 
@@ -278,7 +279,7 @@ fn restart_loop(world: &World) -> TestResult {
     world.run_ok(1, "touch /run/sick-cache")?;
     explains(world, "cache-clone", &["is in a restart loop: it has failed ", " times on ser2"])?;
     world.wait("doctor to name the looping instance", || {
-        let found = crate::doctor::findings(world, "restart_loop")?;
+        let found = crate::doctor::findings(world, Kind::RestartLoop)?;
         let mut messages = found.iter().filter_map(|one| one["message"].as_str());
         Ok(messages.any(|text| text.contains("cache") && text.contains("ser2")))
     })?;

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use crate::needs::NFTABLES;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -79,9 +80,10 @@ fn removed_while_lost(world: &mut World) -> TestResult {
     world.wait_started_on(other, "one", home)?;
     world.power.set_broken(true)?;
     world.host(home).cut(0)?;
-    world.until_output(other, "pcs status", &["must be confirmed off"])?;
+    world.until_problem(other, Kind::FencingBlocked, &[&name])?;
     world.run_ok(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
-    world.until_output(other, "pcs status", &["UNCLEAN", "must be confirmed off"])?;
+    world.until_problem(other, Kind::FencingBlocked, &[&name])?;
+    world.until_output(other, "pcs status", &["UNCLEAN"])?;
     world.expect_output(other, "pcs resource status one", &[&format!("Started {name}")])?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
     let add = format!("pcs cluster node add {name}");
@@ -103,7 +105,7 @@ fn removed_from_pair(world: &mut World) -> TestResult {
     world.until_idle(other)?;
     world.power.set_broken(true)?;
     world.crash(home)?;
-    world.until_output(other, "pcs status", &["must be confirmed off"])?;
+    world.until_problem(other, Kind::FencingBlocked, &[&name])?;
     world.run_ok(other, &format!("pcs cluster node remove {name} --skip-offline"))?;
     world.run_ok(other, &format!("pcs stonith confirm {name} --force"))?;
     world.wait_started_on(other, "one", other)?;
@@ -210,11 +212,11 @@ fn broken_device(world: &mut World) -> TestResult {
 fn confirmed_by_mistake(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.host(2).cut(0)?;
-    world.until_output(0, "pcs status", &["must be confirmed off"])?;
+    world.until_problem(0, Kind::FencingBlocked, &["ser3"])?;
     world.expect_output(0, "pcs stonith confirm ser3 --force", &["confirmed fenced"])?;
     world.host(2).reconnect(0)?;
     world.wait_online(0, 3)?;
-    world.until_output(1, "pcs status", &["ser3 was never off"])?;
+    world.until_problem(1, Kind::FencingRefuted, &["ser3"])?;
     for history in ["pcs stonith history show ser3", "stonith_admin --history ser3 --verbose"] {
         world.until_output(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
     }

@@ -54,6 +54,7 @@ mod outages;
 mod own_agents;
 mod partition;
 mod plans;
+mod problems;
 #[path = "../common/program.rs"]
 mod program;
 mod quorum;

@@ -1,6 +1,7 @@
 //! Tests of files other than the replicated log: unwritable log files, and a `cib.xml` left by
 //! Pacemaker or an administrator.
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -37,14 +38,14 @@ fn full_log(world: &mut World) -> TestResult {
     // Make both the node daemon and the executor write log messages.
     let work = "crm_resource --refresh --resource r && pcs cluster reload corosync";
     world.run_ok(full, work)?;
-    world.until_output(full, "pcs status", &["nothing can be logged in /var/log/pacemaker"])?;
-    world.until_output(other, "pcs status", &["ser2: nothing can be logged"])?;
+    world.until_problem(full, Kind::WriteFailed, &["/var/log/pacemaker"])?;
+    world.until_problem(other, Kind::WriteFailed, &["ser2"])?;
     world.until_idle(other)?;
     world.run_ok(full, &format!("rm /var/log/*/filler; {work}"))?;
     let log = "cat /var/log/pacemaker/pacemaker.log";
     world.until_output(full, log, &["before this one could not be written"])?;
-    world.until_absent(full, "pcs status", "nothing can be logged")?;
-    world.until_absent(other, "pcs status", "nothing can be logged")?;
+    world.until_no_problem(full, Kind::WriteFailed)?;
+    world.until_no_problem(other, Kind::WriteFailed)?;
     let after = world.run_ok(full, daemons)?.stdout;
     ensure(before == after, || format!("daemons have died: {before} are {after} now"))?;
     world.wait_started_on(other, "r", full)?;

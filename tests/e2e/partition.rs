@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -102,12 +103,12 @@ fn changed_apart(world: &mut World) -> TestResult {
     // A split without configuration changes loses nothing and must not cause a warning.
     world.host(0).cut(0)?;
     for half in [0, 1] {
-        world.until_output(half, "pcs status", &["UNSAFE"])?;
+        world.until_problem(half, Kind::PeerNotFenced, &[world.name(1 - half)])?;
         world.wait_started_on(half, "shared", half)?;
     }
     world.host(0).reconnect(0)?;
     world.wait_online(0, 2)?;
-    world.until_output(0, "pcs status", &["split brain: shared ran on ser1 and ser2"])?;
+    world.until_problem(0, Kind::SplitBrain, &["shared", "ser1", "ser2"])?;
     world.until_idle(0)?;
     for half in [0, 1] {
         world.wait_online(half, 2)?;
@@ -119,7 +120,7 @@ fn changed_apart(world: &mut World) -> TestResult {
     }
     world.host(0).cut(0)?;
     for half in [0, 1] {
-        world.until_output(half, "pcs status", &["UNSAFE"])?;
+        world.until_problem(half, Kind::PeerNotFenced, &[world.name(1 - half)])?;
         world.run_ok(half, &format!("pcs resource create own{half} ocf:heartbeat:Dummy"))?;
     }
     world.run_ok(1, "pcs resource create more ocf:heartbeat:Dummy")?;

@@ -3,6 +3,7 @@
 use lab::Partition;
 
 use crate::needs::NFTABLES;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -162,7 +163,7 @@ fn lost(world: &mut World) -> TestResult {
 fn removed_while_lost(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.host(REMOTE).cut(0)?;
-    world.until_output(0, "pcs status", &["ser4 must be confirmed off"])?;
+    world.until_problem(0, Kind::FencingBlocked, &["ser4"])?;
     let remove = "timeout 30 pcs cluster node remove-remote ser4 --force --skip-offline";
     world.expect_output(0, remove, &["may still run resources"])?;
     ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;

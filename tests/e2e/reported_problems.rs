@@ -1,6 +1,7 @@
 //! Tests of the problems and delays that the node daemons report in `pcs status`. Every node must
 //! show each one with its cause, and stop showing it once it is over.
 
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure};
@@ -20,45 +21,41 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
 ];
 
-/// Waits until, on each host, exactly one line of `pcs status` contains `topic`, and that line also
-/// contains `text`.
-fn shown_once(world: &World, topic: &str, text: &str) -> TestResult {
+/// Waits until each host reports exactly one problem of this kind, which has all `names`.
+fn shown_once(world: &World, kind: Kind, names: &[&str]) -> TestResult {
     (0..world.count()).try_for_each(|host| {
-        world.until(host, "pcs status", &format!("one line with `{text}`"), |output| {
-            let lines: Vec<&str> = output.stdout.lines().filter(|l| l.contains(topic)).collect();
-            matches!(lines[..], [line] if line.contains(text))
-        })
+        world.until_problem(host, kind, names)?;
+        world.until_problems(host, 1, kind, &[])
     })
 }
 
-fn gone(world: &World, text: &str) -> TestResult {
-    (0..world.count()).try_for_each(|host| world.until_absent(host, "pcs status", text))
+fn gone(world: &World, kind: Kind) -> TestResult {
+    (0..world.count()).try_for_each(|host| world.until_no_problem(host, kind))
 }
 
 fn dead_link(world: &World) -> TestResult {
     world.host(2).cut(1)?;
-    shown_once(world, "link 1", "link 1 of ser3 (")?;
-    let found = problem(world, 0, "link_down", &["is down", "corosync-cfgtool -s"])?;
+    shown_once(world, Kind::LinkDown, &["ser3"])?;
+    let found = problem(world, 0, Kind::LinkDown, &[])?;
     ensure(found["subject"]["name"] == "ser3", || found.to_string())?;
     world.host(2).reconnect(1)?;
-    gone(world, "link 1")
+    gone(world, Kind::LinkDown)
 }
 
 fn failing_alert(world: &World) -> TestResult {
     world.run_ok(0, "pcs alert create id=gone path=/nowhere/alert")?;
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
     world.run_ok(0, "pcs constraint location web prefers ser3=100")?;
-    problem(world, 1, "alert_failed", &["the alert gone (/nowhere/alert) failed"])?;
+    problem(world, 1, Kind::AlertFailed, &["gone", "/nowhere/alert"])?;
     world.run_ok(0, "pcs alert delete gone")?;
-    gone(world, "the alert gone")
+    gone(world, Kind::AlertFailed)
 }
 
 fn transition_delay(world: &World) -> TestResult {
     let member = (world.dc(0)? + 1) % world.count();
     world.until_idle(0)?;
     world.run_ok(0, "pcs property set transition-delay=1h")?;
-    let needles = ["Waiting: transition-delay postpones all new actions for another 3"];
-    let found = problem(world, member, "transition_delay", &needles)?;
+    let found = problem(world, member, Kind::TransitionDelay, &[])?;
     world.expect_output(member, "pcs status --output-format=json", &["\"end_time\": \"20"])?;
     apply_remedy(world, member, &found)?;
     world.until_idle(0)
@@ -68,10 +65,9 @@ fn different_conf(world: &World) -> TestResult {
     let edit =
         "sed -i 's/^quorum {/quorum {\\n    last_man_standing: 1/' /etc/corosync/corosync.conf";
     world.run_ok(2, &format!("pcs cluster stop && {edit} && pcs cluster start --wait"))?;
-    let difference = "last_man_standing is \"1\" on ser3, but not set on ser1 and ser2";
-    shown_once(world, "corosync.conf", difference)?;
+    shown_once(world, Kind::CorosyncConfMismatch, &["last_man_standing", "ser1", "ser2", "ser3"])?;
     world.run_ok(0, "pcs cluster sync && pcs cluster reload corosync")?;
-    gone(world, "corosync.conf")
+    gone(world, Kind::CorosyncConfMismatch)
 }
 
 fn split_without_fencing(world: &mut World) -> TestResult {
@@ -79,24 +75,24 @@ fn split_without_fencing(world: &mut World) -> TestResult {
     world.wait_started_on(0, "web", 2)?;
     (0..3).try_for_each(|host| world.until_idle(host))?;
     (0..2).try_for_each(|link| world.host(2).cut(link))?;
-    let unproven = "started web elsewhere with no proof that ser3 is off";
+    let unproven = Kind::StartedWithoutFencing;
     for host in [0, 1] {
-        problem(world, host, "started_without_fencing", &[unproven])?;
+        problem(world, host, unproven, &["web", "ser3"])?;
     }
     (0..2).try_for_each(|link| world.host(2).reconnect(link))?;
-    shown_once(world, "split brain", "and ser3 at the same time")?;
+    shown_once(world, Kind::SplitBrain, &["web", "ser3"])?;
     gone(world, unproven)?;
-    apply_remedy(world, 2, &problem(world, 2, "split_brain", &["split brain: web ran on"])?)?;
-    gone(world, "split brain")?;
+    apply_remedy(world, 2, &problem(world, 2, Kind::SplitBrain, &[])?)?;
+    gone(world, Kind::SplitBrain)?;
 
     world.wait_started_on(0, "web", 2)?;
     world.until_idle(0)?;
     world.crash(2)?;
-    problem(world, 0, "started_without_fencing", &[unproven, "pcs stonith confirm ser3"])?;
+    problem(world, 0, unproven, &["web", "ser3"])?;
     // The advice must not include the option that skips the command's question.
     world.until_absent(0, "pcs status", "--force")?;
     world.run_ok(0, "pcs stonith confirm ser3 --yes")?;
-    [0, 1].into_iter().try_for_each(|host| world.until_absent(host, "pcs status", unproven))
+    [0, 1].into_iter().try_for_each(|host| world.until_no_problem(host, unproven))
 }
 
 fn fencings(world: &mut World) -> TestResult {
@@ -107,14 +103,13 @@ fn fencings(world: &mut World) -> TestResult {
         world.wait_online(0, 3)?;
         world.until_idle(0)?;
     }
-    problem(world, 1, "repeated_fencing", &["ser3 was fenced 3 times in the last hour"])?;
+    problem(world, 1, Kind::RepeatedFencing, &["ser3"])?;
 
     world.run_ok(0, "pcs stonith update power pcmk_delay_base=600s")?;
     world.until_idle(0)?;
     world.crash(2)?;
     for host in [0, 1] {
-        let needles = ["ser3 is being fenced (", "You need not confirm anything"];
-        problem(world, host, "fencing_in_progress", &needles)?;
+        problem(world, host, Kind::FencingInProgress, &["ser3"])?;
     }
     Ok(())
 }

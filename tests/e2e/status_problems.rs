@@ -1,12 +1,13 @@
-//! Tests of the problems that `pcs status` derives from the cluster state. The text and JSON output
-//! must name each cause, and each suggested command must fix its problem.
+//! Tests of the problems that `pcs status` derives from the cluster state. Each problem
+//! must name its cause, and each suggested command must fix its problem.
 
 use serde_json::Value;
 
 use crate::balancer::{serve, stop_server};
 use crate::needs::NFTABLES;
+use crate::problems::{Kind, is_problem};
 use crate::scenario::{Scenario, scenario};
-use crate::world::{TestResult, World, ensure};
+use crate::world::{TestResult, World, elements, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("status_names_failing_resources_stopped_nodes_and_a_failed_start", || {
@@ -26,27 +27,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
 ];
 
-fn status(world: &World, on: usize) -> TestResult<Value> {
-    let output = world.run_ok(on, "pcs status --output-format=json")?;
-    Ok(serde_json::from_str(&output.stdout).map_err(|error| error.to_string())?)
-}
-
-fn find(world: &World, on: usize, kind: &str) -> TestResult<Option<Value>> {
-    let status = status(world, on)?;
-    let mut problems = status["problems"].as_array().into_iter().flatten();
-    Ok(problems.find(|problem| problem["kind"] == kind).cloned())
-}
-
-/// Waits until `pcs status` on host `on` prints all `needles` and lists a problem of type `kind` in
-/// its JSON output. Returns that problem.
-pub(crate) fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) -> TestResult<Value> {
-    world.until_output(on, "pcs status", needles)?;
-    let mut found = None;
-    world.wait(kind, || {
-        found = find(world, on, kind)?;
-        Ok(found.is_some())
-    })?;
-    let found = found.unwrap_or_default();
+/// Like [`World::until_problem`], and checks that the problem has a time.
+pub(crate) fn problem(world: &World, on: usize, kind: Kind, names: &[&str]) -> TestResult<Value> {
+    let found = world.until_problem(on, kind, names)?;
     let has_time = found["time"].as_str().is_some_and(|time| time.ends_with('Z'));
     ensure(has_time, || format!("a problem has no time: {found}"))?;
     Ok(found)
@@ -55,12 +38,13 @@ pub(crate) fn problem(world: &World, on: usize, kind: &str, needles: &[&str]) ->
 /// Runs the command that `pcs status` suggests for `problem`, and waits until the problem is no
 /// longer reported.
 pub(crate) fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
-    let words = problem["remedy"]["command"].as_array().into_iter().flatten();
-    let words: Vec<&str> = words.filter_map(Value::as_str).collect();
+    let words: Vec<&str> =
+        elements(&problem["remedy"]["command"]).filter_map(Value::as_str).collect();
     ensure(!words.is_empty(), || format!("a problem has no command: {problem}"))?;
     world.run_ok(on, &words.join(" "))?;
-    let kind = problem["kind"].as_str().unwrap_or_default();
-    world.wait(&format!("the end of {kind}"), || Ok(find(world, on, kind)?.is_none()))
+    let kind =
+        serde_json::from_value(problem["kind"].clone()).map_err(|error| error.to_string())?;
+    world.until_no_problem(on, kind)
 }
 
 fn failing_resources(world: &World) -> TestResult {
@@ -71,11 +55,10 @@ fn failing_resources(world: &World) -> TestResult {
         world.wait("a restart", || Ok(world.journal.count("web", "start end")? >= starts))?;
         world.wait_started(0, "web")?;
     }
-    let count = format!("web is in a restart loop: it has failed 3 times on {}", world.name(home));
-    problem(world, 1, "restart_loop", &[&count])?;
+    let names = ["web", world.name(home)];
+    problem(world, 1, Kind::RestartLoop, &names)?;
     world.run_ok(0, "pcs resource meta web migration-threshold=3")?;
-    let kept_off = format!("web is kept off {}", world.name(home));
-    apply_remedy(world, 1, &problem(world, 1, "resource_excluded", &[&kept_off])?)?;
+    apply_remedy(world, 1, &problem(world, 1, Kind::ResourceExcluded, &names)?)?;
 
     // Let a start time out. All output formats must show the same time for this failure.
     world.run_ok(
@@ -83,10 +66,10 @@ fn failing_resources(world: &World) -> TestResult {
         "pcs resource create slow ocf:test:journal start_time=50 op start timeout=2s --disabled",
     )?;
     world.run_ok(0, "pcs constraint location slow avoids ser2 ser3 && pcs resource enable slow")?;
-    problem(world, 1, "stopped_by_failures", &["slow is stopped", "pcs resource cleanup slow"])?;
+    problem(world, 1, Kind::StoppedByFailures, &["slow", "ser1"])?;
     world.wait("one time for the timeout", || {
-        let json = status(world, 1)?;
-        let mut actions = json["failed_actions"].as_array().into_iter().flatten();
+        let json = world.json(1, "pcs status")?;
+        let mut actions = elements(&json["failed_actions"]);
         let Some(action) = actions.find(|action| action["resource"] == "slow") else {
             return Ok(false);
         };
@@ -104,19 +87,20 @@ fn real_server(world: &World) -> TestResult {
     world.run_ok(0, "pcs director create www 172.25.0.100:80 server=172.25.0.3 check=http:/ interval=200ms --wait")?;
     stop_server(world, 2, 80)?;
     let down = ["server 172.25.0.3 of director www is down since", "no server is left"];
-    problem(world, 1, "server_down", &down)?;
+    world.until_output(1, "pcs status", &down)?;
+    problem(world, 1, Kind::ServerDown, &["172.25.0.3", "www"])?;
     world.expect_output(0, "crm_mon -1", &["Warnings:"])?;
     serve(world, 2, 80, "ser3")?;
-    world.until_absent(1, "pcs status", "is down")
+    world.until_no_problem(1, Kind::ServerDown)
 }
 
 fn stopped_nodes(world: &World) -> TestResult {
     world.run_ok(0, "pcs cluster stop ser3")?;
-    problem(world, 0, "node_stopped", &["ser3: stopped since", "pcs cluster start ser3"])?;
+    problem(world, 0, Kind::NodeStopped, &["ser3"])?;
     world.run_ok(0, "pcs cluster stop ser2 --force")?;
-    let needles =
-        ["no quorum: ser2 and ser3 were stopped", "Stopped because there is no quorum: web"];
-    let no_quorum = problem(world, 0, "no_quorum", &needles)?;
+    world.until_problems(0, 2, Kind::NodeStopped, &[])?;
+    problem(world, 0, Kind::StoppedWithoutQuorum, &["web"])?;
+    let no_quorum = problem(world, 0, Kind::NoQuorum, &["ser2", "ser3"])?;
     let text = world.run_ok(0, "pcs status")?.stdout;
     ensure(!text.contains("firewall"), || text.clone())?;
     apply_remedy(world, 0, &no_quorum)?;
@@ -132,16 +116,15 @@ fn failed_start(world: &World) -> TestResult {
     world.expect_failure(2, "pcs cluster start", &[])?;
     let cause = [&*address.to_string(), "this host has no such address"];
     world.expect_failure(2, "pcs status", &cause)?;
-    problem(world, 0, "node_start_failed", &cause)?;
+    problem(world, 0, Kind::NodeStartFailed, &cause)?;
 
     // Start a node behind a firewall. `pcs status` must name the firewall as the cause and not
     // report the node as stopped.
     let wall = "nft add table inet t && nft add chain inet t out '{ type filter hook output priority 0; }' \
                 && nft add rule inet t out udp dport 5405-5406 drop";
     world.run_ok(2, &format!("ip address add {assignment} && {wall} && pcs cluster start"))?;
-    world.until(0, "pcs status", "a firewall as the only cause", |output| {
-        output.stdout.contains("firewall") && !output.stdout.contains("stopped since")
-    })?;
+    world.until_problem(0, Kind::NodeUnreachable, &["ser3"])?;
+    world.until_no_problem(0, Kind::NodeStopped)?;
     world.run_ok(2, "nft delete table inet t")?;
     world.wait_online(0, 3)
 }
@@ -158,7 +141,8 @@ fn fenced_nodes(world: &mut World) -> TestResult {
     let text = world.run_ok(0, "pcs status")?.stdout;
     ensure(!text.contains("This is over"), || text.clone())?;
     world.run_ok(0, "pcs stonith confirm ser3 --force")?;
-    problem(world, 0, "node_fenced", &["ser3: confirmed off by an operator"])?;
+    let confirmed = problem(world, 0, Kind::NodeFenced, &["ser3"])?;
+    ensure(!is_problem(&confirmed, Kind::NodeFenced, &["power"]), || confirmed.to_string())?;
     world.until_absent(0, "pcs status", "--unfence")?;
     world.power.set_broken(false)?;
     world.cluster.reboot(2)?;
@@ -169,12 +153,13 @@ fn fenced_nodes(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.expect_failure(0, "pcs stonith fence ser3", &[])?;
     let over = ["This is over: ser3 is online", "pcs stonith history cleanup ser3"];
-    apply_remedy(world, 0, &problem(world, 0, "fencing_failed", &over)?)?;
+    world.until_output(0, "pcs status", &over)?;
+    apply_remedy(world, 0, &problem(world, 0, Kind::FencingFailed, &["ser3"])?)?;
 
     world.power.set_broken(false)?;
     world.run_ok(2, "pcs cluster disable")?;
     world.run_ok(0, "pcs stonith fence ser3")?;
-    problem(world, 0, "node_fenced", &["ser3: rebooted by its fencing (power) at"]).map(drop)
+    problem(world, 0, Kind::NodeFenced, &["ser3", "power"]).map(drop)
 }
 
 fn last_fencing(world: &mut World) -> TestResult {
@@ -185,7 +170,8 @@ fn last_fencing(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["OFFLINE: [ ser3 ]"])?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs stonith fence ser2")?;
-    world.until_output(0, "pcs status", &["no quorum", "ser2: rebooted by its fencing"])?;
+    world.until_problem(0, Kind::NoQuorum, &[])?;
+    world.until_problem(0, Kind::NodeFenced, &["ser2", "power"])?;
     let text = world.run_ok(0, "pcs status")?.stdout;
     ensure(!text.contains("UNCLEAN") && !text.contains("for its fencing"), || text.clone())?;
     world.until_output(0, "pcs resource explain web", &["ser2 and ser3 were fenced"])?;
