@@ -128,6 +128,15 @@ fn installed_kernel() -> PathBuf {
     find_program(KERNEL).unwrap_or_else(|| KERNEL.into())
 }
 
+/// Returns the kernel of [`fetch_new_kernel`] if `is_new`, or else the installed one.
+fn select_kernel(system: &Path, is_new: bool) -> Result<PathBuf, LabError> {
+    let kernel = if is_new { system.join(NEW_KERNEL) } else { installed_kernel() };
+    if is_new && !kernel.exists() {
+        return Err(failure(format!("run 'kernels new-kernel {}' first", system.display())));
+    }
+    Ok(kernel)
+}
+
 /// A User-Mode Linux host. It shares a directory with this machine, mounted at `/lab`.
 #[derive(Debug)]
 pub struct KernelHost {
@@ -484,11 +493,32 @@ fn authenticate(host: &mut KernelHost, names: &str) -> Result<(), LabError> {
 
 /// Runs a command that must succeed, and returns its output.
 fn run_ok(host: &mut KernelHost, line: &str) -> Result<String, LabError> {
-    let output = host.run(line, COMMAND_TIMEOUT)?;
-    if output.code == 0 {
-        return Ok(output.stdout);
+    Ok(run_on(std::slice::from_mut(host), &[0], line)?.concat())
+}
+
+/// Runs a command that must succeed on several hosts at once, and returns their outputs.
+fn run_on(
+    hosts: &mut [KernelHost],
+    numbers: &[usize],
+    line: &str,
+) -> Result<Vec<String>, LabError> {
+    let jobs = numbers.iter().map(|&number| Ok((number, hosts[number].start(line)?)));
+    let jobs = jobs.collect::<Result<Vec<_>, LabError>>()?;
+    let mut outputs = Vec::new();
+    for (number, job) in jobs {
+        let host = &hosts[number];
+        let output = host.finish(&job, COMMAND_TIMEOUT)?;
+        if output.code != 0 {
+            let (code, name, text) = (output.code, host.name(), output.stdout.trim());
+            let reason = format!("exit status {code} on {name}\n{text}");
+            return Err(LabError::Command { command: line.to_owned(), reason });
+        }
+        outputs.push(output.stdout);
     }
-    let reason =
-        format!("exit status {} on {}\n{}", output.code, host.name(), output.stdout.trim());
-    Err(LabError::Command { command: line.to_owned(), reason })
+    Ok(outputs)
+}
+
+/// Returns the error of a failed check.
+fn failure(text: impl Into<String>) -> LabError {
+    LabError::Journal(text.into())
 }

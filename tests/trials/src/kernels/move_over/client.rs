@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::testbed::{CLIENT, Testbed, failure};
-use crate::kernels::{COMMAND_TIMEOUT, Job};
+use super::testbed::{CLIENT, Testbed};
+use crate::kernels::{COMMAND_TIMEOUT, Job, failure};
 use lab::LabError;
 
 /// The command that mounts the export. The client tries again after 1 s instead of 60 s.

@@ -2,7 +2,8 @@
 
 use super::client::{Client, Mark};
 use super::server;
-use super::testbed::{Testbed, failure, peer};
+use super::testbed::{Testbed, peer};
+use crate::kernels::failure;
 use lab::LabError;
 
 /// The commands that add the resource `note`, which keeps a file on `ser1` while it runs.

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use super::client::{Client, Mark, check_records};
 use super::server::{self, COUNT_HANDLER_CONSTRAINTS};
-use super::testbed::{Testbed, failure, peer};
+use super::testbed::{Testbed, peer};
 use super::{Options, Stack};
+use crate::kernels::failure;
 use lab::LabError;
 use lab::console::out;
 use lab::hosts::run;

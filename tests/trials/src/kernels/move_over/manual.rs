@@ -5,7 +5,8 @@ use std::path::Path;
 
 use super::client::{Client, Mark};
 use super::server;
-use super::testbed::{SERVERS, Testbed, failure};
+use super::testbed::{SERVERS, Testbed};
+use crate::kernels::failure;
 use lab::cluster::PASSWORD;
 use lab::console::out;
 use lab::{LabError, io_error};

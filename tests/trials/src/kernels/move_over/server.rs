@@ -1,6 +1,7 @@
 //! Sets up the NFS server on DRBD under Pacemaker, and reads its state under either stack.
 
-use super::testbed::{SERVERS, Testbed, failure};
+use super::testbed::{SERVERS, Testbed};
+use crate::kernels::failure;
 use lab::LabError;
 
 /// A script that prints the versions of the system and of the programs under test.

@@ -6,8 +6,8 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
 use crate::kernels::{
-    COMMAND_TIMEOUT, Hardware, KernelHost, NEW_KERNEL, POLL_INTERVAL, boot_all_with,
-    installed_kernel,
+    COMMAND_TIMEOUT, Hardware, KernelHost, POLL_INTERVAL, boot_all_with, failure, run_on,
+    select_kernel,
 };
 use lab::console::{note, out, pause};
 use lab::power::PowerSwitch;
@@ -32,10 +32,7 @@ pub(super) struct Testbed {
 impl Testbed {
     pub(super) fn boot(system: &Path, has_new_kernel: bool) -> Result<Self, LabError> {
         let (lab, began) = (lab::enter::directory(), Instant::now());
-        let kernel = if has_new_kernel { system.join(NEW_KERNEL) } else { installed_kernel() };
-        if has_new_kernel && !kernel.exists() {
-            return Err(failure(format!("run 'kernels new-kernel {}' first", system.display())));
-        }
+        let kernel = select_kernel(system, has_new_kernel)?;
         let (sender, fencings) = mpsc::channel();
         let switch = PowerSwitch::install(&lab, move |host| {
             let _testbed_is_gone = sender.send(host.to_owned());
@@ -80,21 +77,7 @@ impl Testbed {
         hosts: &[usize],
         script: &str,
     ) -> Result<Vec<String>, LabError> {
-        let line = format!("set -e\ncd /root\n{script}");
-        let jobs = hosts.iter().map(|&host| Ok((host, self.hosts[host].start(&line)?)));
-        let jobs = jobs.collect::<Result<Vec<_>, LabError>>()?;
-        let mut outputs = Vec::new();
-        for (host, job) in jobs {
-            let host = &self.hosts[host];
-            let output = host.finish(&job, COMMAND_TIMEOUT)?;
-            if output.code != 0 {
-                let (code, name, text) = (output.code, host.name(), output.stdout.trim());
-                let reason = format!("exit status {code} on {name}\n{text}");
-                return Err(LabError::Command { command: script.to_owned(), reason });
-            }
-            outputs.push(output.stdout);
-        }
-        Ok(outputs)
+        run_on(&mut self.hosts, hosts, &format!("set -e\ncd /root\n{script}"))
     }
 
     /// Repeats a command until it succeeds.
@@ -163,9 +146,4 @@ impl Testbed {
 /// Returns the number of the other server.
 pub(super) fn peer(server: usize) -> usize {
     1 - server
-}
-
-/// Returns the error of a failed check.
-pub(super) fn failure(text: impl Into<String>) -> LabError {
-    LabError::Journal(text.into())
 }

@@ -8,8 +8,9 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
 use super::setup::{self, FileSystem, MOUNT_POINT};
-use super::testbed::{ALL, Stack, Testbed, WORKLOAD, failure};
+use super::testbed::{ALL, Stack, Testbed, WORKLOAD};
 use super::writers::Writers;
+use crate::kernels::failure;
 use lab::LabError;
 use lab::console::{out, pause};
 

@@ -4,8 +4,9 @@ use std::time::Instant;
 
 use super::locks;
 use super::setup::{self, CLONE_STORAGE, FileSystem, MOUNT_POINT, VOLUME};
-use super::testbed::{Testbed, failure, others};
+use super::testbed::{Testbed, others};
 use super::writers::Writers;
+use crate::kernels::failure;
 use lab::LabError;
 use lab::console::pause;
 

@@ -3,8 +3,9 @@
 use std::time::{Duration, Instant};
 
 use super::setup::MOUNT_POINT;
-use super::testbed::{Testbed, WORKLOAD, failure};
+use super::testbed::{Testbed, WORKLOAD};
 use crate::kernels::Job;
+use crate::kernels::failure;
 use lab::LabError;
 use lab::console::pause;
 

@@ -6,8 +6,9 @@ use super::manual::{
     self, GROW, JOIN_GROUP, MAKE_AND_MOUNT, MAKE_GROUP, SEE_NEW_SPACE, START_LOCKING,
 };
 use super::setup::{FileSystem, MOUNT_POINT, VOLUME};
-use super::testbed::{ALL, Testbed, failure, others};
+use super::testbed::{ALL, Testbed, others};
 use super::writers::Writers;
+use crate::kernels::failure;
 use lab::LabError;
 
 /// The size of the volume in bytes, after it has grown from 100 MiB by 200 MiB.

@@ -4,8 +4,9 @@ use std::fs::{self, OpenOptions};
 use std::os::unix::fs::FileExt as _;
 
 use super::setup::{self, CLONE_STORAGE, FileSystem};
-use super::testbed::{Testbed, failure, others, shared_disks};
+use super::testbed::{Testbed, others, shared_disks};
 use super::writers::Writers;
+use crate::kernels::failure;
 use lab::{LabError, io_error};
 
 const ARRAY: &str = "/dev/md0";

@@ -17,10 +17,11 @@ use std::path::Path;
 
 use clap::{Args, ValueEnum, value_parser};
 
+use crate::kernels::failure;
 use lab::LabError;
 use lab::console::note;
 use setup::FileSystem;
-use testbed::{Settings, Stack, Testbed, failure};
+use testbed::{Settings, Stack, Testbed};
 use writers::Writers;
 
 /// The options of `kernels shared-storage`.

@@ -7,7 +7,8 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::{Duration, Instant};
 
 use crate::kernels::{
-    Hardware, KernelHost, NEW_KERNEL, boot_all_with, format_disk, installed_kernel, write_init,
+    COMMAND_TIMEOUT, Hardware, KernelHost, boot_all_with, failure, format_disk, run_on,
+    select_kernel, write_init,
 };
 use lab::cluster::PASSWORD;
 use lab::console::{note, out, pause};
@@ -16,9 +17,6 @@ use lab::{LabError, Partition, io_error};
 
 /// The numbers of all hosts.
 pub(super) const ALL: [usize; 3] = [0, 1, 2];
-
-/// The timeout of a command or a wait.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The command that runs `workload.py` on a host.
 pub(super) const WORKLOAD: &str = "python3 -IS /lab/workload.py";
@@ -130,12 +128,7 @@ impl Testbed {
                 system.display()
             )));
         }
-        let kernel =
-            if settings.has_new_kernel { system.join(NEW_KERNEL) } else { installed_kernel() };
-        if settings.has_new_kernel && !kernel.exists() {
-            let system = system.display();
-            return Err(failure(format!("run 'kernels new-kernel {system}' first")));
-        }
+        let kernel = select_kernel(system, settings.has_new_kernel)?;
         let (sender, fencings) = mpsc::channel();
         let switch = PowerSwitch::install(&lab, move |host| {
             let _testbed_is_gone = sender.send(host.to_owned());
@@ -315,20 +308,7 @@ impl Testbed {
 
     /// Runs a command that must succeed on several hosts at once, and returns their outputs.
     pub(super) fn run_on(&mut self, hosts: &[usize], line: &str) -> Result<Vec<String>, LabError> {
-        let jobs = hosts.iter().map(|&host| Ok((host, self.hosts[host].start(line)?)));
-        let jobs = jobs.collect::<Result<Vec<_>, LabError>>()?;
-        let mut outputs = Vec::new();
-        for (host, job) in jobs {
-            let host = &self.hosts[host];
-            let output = host.finish(&job, TIMEOUT)?;
-            if output.code != 0 {
-                let (code, name, text) = (output.code, host.name(), output.stdout.trim());
-                let reason = format!("exit status {code} on {name}\n{text}");
-                return Err(LabError::Command { command: line.to_owned(), reason });
-            }
-            outputs.push(output.stdout);
-        }
-        Ok(outputs)
+        run_on(&mut self.hosts, hosts, line)
     }
 
     /// Repeats a command until it succeeds.
@@ -353,8 +333,11 @@ impl Testbed {
 
     /// Sleeps for one step of a wait for `awaited`, and fails if that wait has timed out.
     pub(super) fn keep_waiting(&self, began: Instant, awaited: &str) -> Result<(), LabError> {
-        if began.elapsed() > TIMEOUT {
-            return Err(failure(format!("waited {} s in vain for {awaited}", TIMEOUT.as_secs())));
+        if began.elapsed() > COMMAND_TIMEOUT {
+            return Err(failure(format!(
+                "waited {} s in vain for {awaited}",
+                COMMAND_TIMEOUT.as_secs()
+            )));
         }
         pause(Duration::from_millis(10));
         Ok(())
@@ -427,11 +410,6 @@ impl Testbed {
 /// Returns the numbers of the other two hosts.
 pub(super) fn others(host: usize) -> [usize; 2] {
     [(host + 1) % 3, (host + 2) % 3]
-}
-
-/// Returns the error of a failed check.
-pub(super) fn failure(text: impl Into<String>) -> LabError {
-    LabError::Journal(text.into())
 }
 
 /// Returns the files behind `/dev/ubdc` and `/dev/ubdd`.

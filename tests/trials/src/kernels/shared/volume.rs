@@ -6,7 +6,8 @@ use std::time::Instant;
 
 use super::ledger;
 use super::setup::{self, VOLUME};
-use super::testbed::{ALL, Testbed, failure, others};
+use super::testbed::{ALL, Testbed, others};
+use crate::kernels::failure;
 use lab::LabError;
 
 /// The volume needs the group `locking`, prefers ser1 to ser2, and stays where it is.

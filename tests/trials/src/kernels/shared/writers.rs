@@ -6,7 +6,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use super::ledger::{self, Acknowledgement};
 use super::setup::{FileSystem, MOUNT_POINT};
-use super::testbed::{ALL, Testbed, WORKLOAD, failure, others};
+use super::testbed::{ALL, Testbed, WORKLOAD, others};
+use crate::kernels::failure;
 use lab::{LabError, io_error};
 
 /// A host that has failed, and the evidence that is needed to follow its recovery.
