@@ -70,7 +70,7 @@ impl Executor {
                 if authority < self.highest {
                     return vec![self.refuse(authority, transition_key)];
                 }
-                assert_eq!(operation.interval_ms, 0, "no scheduler here cancels a monitor");
+                assert_eq!(operation.interval_ms, 0, "no plan of this world cancels a monitor");
                 self.highest = authority;
                 self.withdraw(now, resource.as_str(), &transition_key).into_iter().collect()
             }

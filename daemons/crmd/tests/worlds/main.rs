@@ -1,5 +1,5 @@
-//! A randomized simulation of three controllers with executors and a scheduler. It injects crashes,
-//! lost messages, DC changes, resource failures and configuration changes.
+//! A randomized simulation of three controllers with executors and the scheduler. It injects
+//! crashes, lost messages, DC changes, resource failures and configuration changes.
 //!
 //! A resource must never start while it is active or starting elsewhere. After the faults end, each
 //! resource must run exactly once and stay in place.
@@ -18,7 +18,6 @@
 )]
 
 mod executor;
-mod scheduler;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -77,17 +76,7 @@ struct Node {
     view_due_at: Option<u64>,
 }
 
-/// The scheduler used in a simulation.
-#[derive(Clone, Copy, Debug)]
-enum Scheduler {
-    /// The minimal scheduler of this test.
-    Small,
-    /// The production scheduler.
-    Real,
-}
-
 struct World {
-    scheduler: Scheduler,
     dice: Random,
     verbose: bool,
     now: u64,
@@ -152,9 +141,8 @@ fn config(prefer: &[u64]) -> Arc<Element> {
 }
 
 impl World {
-    fn new(scheduler: Scheduler, seed: u64, verbose: bool) -> Self {
+    fn new(seed: u64, verbose: bool) -> Self {
         let mut world = Self {
-            scheduler,
             dice: Random(fastrand::Rng::with_seed(seed)),
             verbose,
             now: 1_000,
@@ -279,14 +267,9 @@ impl World {
                 }
             }
             Effect::Plan { plan, document, .. } => {
-                let graph = match self.scheduler {
-                    Scheduler::Small => cib::parse(&scheduler::plan(&document)).unwrap(),
-                    Scheduler::Real => {
-                        let options = pengine::Options::for_controller();
-                        pengine::schedule(&document, self.clock().wall, &options).graph
-                    }
-                };
-                let graph = Arc::new(graph);
+                let options = pengine::Options::for_controller();
+                let graph =
+                    Arc::new(pengine::schedule(&document, self.clock().wall, &options).graph);
                 let event = Event::Planned { plan, graph, severity: Severity::Good };
                 let life = u128::from(self.nodes[&id].life);
                 let at = self.now + 1 + self.dice.roll(200);
@@ -640,8 +623,8 @@ impl World {
     }
 }
 
-fn run_seed(scheduler: Scheduler, seed: u64, verbose: bool) {
-    let mut world = World::new(scheduler, seed, verbose);
+fn run_seed(seed: u64, verbose: bool) {
+    let mut world = World::new(seed, verbose);
     world.run(60_000, true);
     world.log("the faults end");
     // A node that was asked to leave may do so only after the first round.
@@ -663,14 +646,15 @@ fn run_seed(scheduler: Scheduler, seed: u64, verbose: bool) {
     assert_eq!(world.starts, starts, "something moves although nothing happens");
 }
 
-fn run_seeds(scheduler: Scheduler) {
+#[test]
+fn nothing_runs_twice_and_everything_runs_in_the_end_with_the_real_scheduler() {
     let number = |name: &str| std::env::var(name).ok().and_then(|text| text.parse().ok());
     if let Some(seed) = number("WORLD_SEED") {
-        run_seed(scheduler, seed, true);
+        run_seed(seed, true);
         return;
     }
-    for seed in 1..=number("WORLD_SEEDS").unwrap_or(20) {
-        let result = std::panic::catch_unwind(|| run_seed(scheduler, seed, false));
+    for seed in 1..=number("WORLD_SEEDS").unwrap_or(40) {
+        let result = std::panic::catch_unwind(|| run_seed(seed, false));
         if result.is_err() {
             panic!(
                 "seed {seed}: WORLD_SEED={seed} cargo test -p crmd --test worlds -- \
@@ -678,14 +662,4 @@ fn run_seeds(scheduler: Scheduler) {
             );
         }
     }
-}
-
-#[test]
-fn nothing_runs_twice_and_everything_runs_in_the_end_with_a_small_scheduler() {
-    run_seeds(Scheduler::Small);
-}
-
-#[test]
-fn nothing_runs_twice_and_everything_runs_in_the_end_with_the_real_scheduler() {
-    run_seeds(Scheduler::Real);
 }
