@@ -17,3 +17,4 @@ mod storage_access;
 mod versions;
 mod watchdogs;
 mod way_back;
+mod wording;
