@@ -131,6 +131,33 @@ fn each_fault_of_the_configuration_has_its_kind() {
 }
 
 #[test]
+fn a_finding_names_its_consequence() {
+    let property = |pair: &str| facts(&GOOD.replace(r#"priority-fencing-delay" value="5s"#, pair));
+    let edited = |old, new| facts(&GOOD.replace(old, new));
+    let standby = r#"uname="ser2"><instance_attributes id="s">
+        <nvpair id="s1" name="standby" value="on"/></instance_attributes></node></nodes>"#;
+    let disabled = r#"<meta_attributes id="t"><nvpair id="t1" name="target-role" value="Stopped"/>
+        </meta_attributes><instance_attributes id="p">"#;
+    let mut manual = facts(GOOD);
+    manual.hosts.values_mut().flatten().for_each(|host| host.is_enabled = Some(false));
+    for (facts, expected) in [
+        (property(r#"stonith-enabled" value="false"#), "fencing is off"),
+        (property(r#"maintenance-mode" value="true"#), "maintenance mode is on"),
+        (property(r#"no-quorum-policy" value="ignore"#), "ignore lets both partitions"),
+        (edited("ser1:5s", "0"), "both may be switched off. Let ser1 win"),
+        (edited("ser1:5s", "5s"), "both fencings have a delay of 5s"),
+        (edited("ser1 ser2", "ser1"), "no device can fence ser2"),
+        (edited(r#"<instance_attributes id="p">"#, disabled), "fence device power is disabled"),
+        (edited(r#"on-fail="stop""#, r#"enabled="false""#), "web is not monitored"),
+        (edited(r#"uname="ser2"/></nodes>"#, standby), "so no node can take over from ser1"),
+        (manual, "no node starts the cluster at boot"),
+    ] {
+        let texts = texts(&facts);
+        assert!(texts.iter().any(|text| text.contains(expected)), "{expected}: {texts:#?}");
+    }
+}
+
+#[test]
 fn the_state_of_the_fencer_counts() {
     let mut unlisted = facts(&GOOD.replace("ser1 ser2", "ser1"));
     unlisted.fencing.fencer =

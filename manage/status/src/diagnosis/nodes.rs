@@ -576,9 +576,13 @@ mod tests {
         let info = absent(true, true, Vec::new());
         let kind = |host| problem(&info, host).kind;
         assert_eq!(kind(None), ProblemKind::NodeStopped);
+        let stopped = problem(&info, None).to_string();
+        assert!(stopped.starts_with("n2: stopped since") && stopped.ends_with("cluster start n2"));
         assert_eq!(kind(Some(HostReport::default())), ProblemKind::NodeStopped);
         let running = HostReport { is_running: true, ..HostReport::default() };
-        assert_eq!(kind(Some(running)), ProblemKind::NodeUnreachable);
+        let blocked = problem(&info, Some(running));
+        assert_eq!(blocked.kind, ProblemKind::NodeUnreachable);
+        assert!(blocked.message.contains("firewall"), "{blocked}");
         let failure =
             StartFailure { time: Time::from_unix_secs(2_000), reason: "no address".into() };
         let failed = HostReport { start_failure: Some(failure), ..HostReport::default() };

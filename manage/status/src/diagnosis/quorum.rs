@@ -252,6 +252,16 @@ mod tests {
     }
 
     #[test]
+    fn the_resources_that_wait_for_quorum_are_listed() {
+        let text = "<cib><configuration><resources><primitive id='web' class='ocf' provider='test' \
+                    type='Dummy'/></resources></configuration><status/></cib>";
+        let (cib, now) = (cib::parse(text).unwrap(), Time::from_unix_secs(9));
+        let status = pengine::status::read(&cib, model::WallTime(0), &pengine::Options::default());
+        let found = problems(&cib, &status, &LiveInfo::default(), now);
+        assert_eq!(found[1].to_string(), "Stopped because there is no quorum: web");
+    }
+
+    #[test]
     fn the_network_is_suspected_only_if_no_node_was_stopped() {
         let stopped = alone(true, true);
         assert!(stopped.message.starts_with("no quorum: n2 and n3 were stopped ("), "{stopped}");

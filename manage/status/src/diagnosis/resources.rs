@@ -265,6 +265,19 @@ mod tests {
     }
 
     #[test]
+    fn a_failing_resource_is_described_with_its_node_and_a_remedy() {
+        let text = |failed, count| problems_of(WEB, failed, count, 1_001)[0].to_string();
+        let looping = text(("monitor", 1_000), "3");
+        assert!(looping.starts_with("web is in a restart loop: it has failed 3 times on n1"));
+        let excluded = text(("start", 0), "INFINITY");
+        assert!(
+            excluded.contains("is kept off n1 by its failures: its start failed"),
+            "{excluded}"
+        );
+        assert!(excluded.ends_with("pcs resource cleanup web"), "{excluded}");
+    }
+
+    #[test]
     fn missing_software_is_a_problem_only_for_a_stopped_resource() {
         let text = include_str!("../../../../tests/compare/tools/cibs/mon-failed.xml");
         let cib = cib::parse(text).unwrap();
