@@ -182,7 +182,9 @@ fn a_command_and_its_action_give_the_same_configuration_or_both_fail() {
         let (mut accepted, mut refused) = (0, 0);
         for (number, sample) in (0..).zip(samples()) {
             let kind = sample["action"].as_str().unwrap();
-            for seed in seeds(6).filter(|_| !WITH_FILES.contains(&kind)) {
+            // In this process, the library cannot read the metadata of the built-in remote agent.
+            let is_comparable = !WITH_FILES.contains(&kind) && kind != "node.add_remote";
+            for seed in seeds(6).filter(|_| is_comparable) {
                 // Replace some fields of the sample, so that many actions stay valid.
                 generator.rng.seed(seed * 1_000 + number);
                 let mut json = sample.clone();

@@ -34,7 +34,7 @@ fn the_words_that_may_come_next_are_offered() {
         ("sto", "stonith\tManage fence devices\n"),
         (
             "resource mov",
-            "move\tMove a resource; the constraint that does it goes again\nmove-with-constraint\tMove a resource with a constraint that stays\n",
+            "move\tMove a resource with a temporary constraint\nmove-with-constraint\tMove a resource with a constraint that stays\n",
         ),
         ("-f cib.xml resource enable W", "Web\tprimitive\n"),
         ("-f cib.xml resource update Web ni", "nic=\n"),

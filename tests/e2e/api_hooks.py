@@ -12,6 +12,7 @@ ALLOWED = (
     "resource.delete_operation", "resource.enable", "resource.disable", "resource.manage",
     "resource.unmanage", "resource.ban", "resource.clear", "resource.clone", "resource.unclone",
     "group.", "constraint.", "tag.", "acl.", "fencing.add_level", "fencing.delete_level",
+    "bundle.", "cluster.operation_defaults", "cluster.create_defaults", "fencing.clear_levels",
 )
 VALID = {"action": "node.standby", "node": "ser1"}
 

@@ -4,7 +4,7 @@ use cib::Element;
 use pcs::{Environment, Outcome};
 
 use crate::Action;
-use crate::syntax::{self, CommandLine};
+use crate::syntax::CommandLine;
 
 /// The part of the system that an action works on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,13 +52,6 @@ impl Action {
             Some(parts) => parts.iter().flat_map(|part| part.resolve(cib)).collect(),
             None => vec![self.clone()],
         }
-    }
-
-    /// Returns the command of an action that [`Self::resolve`] has returned. With `force`, it has
-    /// `--force` and `--skip-offline` if it accepts them.
-    pub fn command_line(&self, cib: &Element, force: bool) -> CommandLine {
-        let line = self.definition().print(cib);
-        if force { syntax::with_overrides(line) } else { line }
     }
 
     /// Makes the edit of an action that needs nothing but the configuration and the agents.

@@ -12,8 +12,8 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("node", "unstandby", NodeUnstandby::parse, SWITCH, "Let nodes run resources again").also("-f"),
     command("node", "maintenance", NodeMaintenance::parse, SWITCH, "Stop managing the resources on nodes").also("-f"),
     command("node", "unmaintenance", NodeUnmaintenance::parse, SWITCH, "Manage the resources on nodes again").also("-f"),
-    command("cluster", "standby", NodeStandby::parse, SWITCH, "").also("-f").replaced_by("node standby"),
-    command("cluster", "unstandby", NodeUnstandby::parse, SWITCH, "").also("-f").replaced_by("node unstandby"),
+    command("cluster", "standby", NodeStandby::parse, SWITCH, "").also("-f").deprecated("'pcs cluster standby' is now 'pcs node standby'; the old spelling still works"),
+    command("cluster", "unstandby", NodeUnstandby::parse, SWITCH, "").also("-f").deprecated("'pcs cluster unstandby' is now 'pcs node unstandby'; the old spelling still works"),
 ];
 
 const SWITCH: &str = "[--all | <node>...] [--wait[=<n>]] [--force]";

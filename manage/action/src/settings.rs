@@ -10,11 +10,11 @@ use crate::prelude::*;
 pub(crate) const COMMANDS: &[Command] = &[
     command("property", "set", parse_set, "<name>=[<value>]... [--force]", "Set properties; an empty value unsets one").also("-f"),
     command("property", "unset", parse_unset, "<name>... [--force]", "Unset properties").also("-f"),
-    command("resource", "defaults update", parse_defaults, "<name>=[<value>]...", "Change the defaults of resources; an empty value removes one").also("-f --force"),
+    command("resource", "defaults update", parse_defaults, "<name>=[<value>]...", "Change the defaults of resources; an empty value removes one").also("-f --force").checked_from(1),
     command("resource", "defaults set create", parse_set_create, SET_CREATE, "Add a set of defaults, optionally with a rule that selects resources").also("-f"),
     command("resource", "defaults set delete|defaults set remove", parse_set_delete, "<set id>...", "Delete sets of defaults").also("-f"),
     command("resource", "defaults set update", parse_set_update, SET_UPDATE, "Change a set of defaults").also("-f"),
-    command("resource", "op defaults update", parse_defaults, "<name>=[<value>]...", "Change the defaults of operations; an empty value removes one").also("-f --force"),
+    command("resource", "op defaults update", parse_defaults, "<name>=[<value>]...", "Change the defaults of operations; an empty value removes one").also("-f --force").checked_from(1),
     command("resource", "op defaults set create", parse_set_create, SET_CREATE, "Add a set of defaults, optionally with a rule that selects operations").also("-f"),
     command("resource", "op defaults set delete|op defaults set remove", parse_set_delete, "<set id>...", "Delete sets of defaults of operations").also("-f"),
     command("resource", "op defaults set update", parse_set_update, SET_UPDATE, "Change a set of defaults of operations").also("-f"),

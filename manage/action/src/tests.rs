@@ -60,3 +60,11 @@ fn mistakes_in_the_arguments_of_hosts_are_named() {
     }
     assert!(parse("cluster setup c").is_err() && parse("cluster setup").is_err());
 }
+
+#[test]
+fn an_option_requires_a_value_in_all_commands_or_in_none() {
+    let all: std::collections::BTreeMap<_, _> = crate::syntax::long_options().collect();
+    for (option, takes_value) in crate::syntax::long_options() {
+        assert_eq!(all[option], takes_value, "{option}");
+    }
+}

@@ -10,6 +10,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+/// Renamed options, as `(old name, new name)`.
+const RENAMED: [(&str, &str); 1] = [("masters", "promoted-max")];
+
 /// Names with their values, in the order in which they were given. In an update, an empty value
 /// removes the name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,9 +46,35 @@ impl Options {
     /// Returns the options with the current spellings of names and roles.
     pub(crate) fn modern(&self) -> Pairs {
         let mut pairs = self.0.clone();
-        crate::syntax::words::modernise(&mut pairs);
+        modernise(&mut pairs);
         pairs
     }
+}
+
+/// Normalizes the case of `role` and `on-fail` values, and replaces deprecated role and option
+/// names with the current ones. Returns a warning for each deprecated name.
+pub(crate) fn modernise(pairs: &mut Pairs) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let named = |pairs: &Pairs, name: &str| pairs.iter().any(|(known, _)| known == name);
+    for (old, today) in RENAMED {
+        if named(pairs, old) && !named(pairs, today) {
+            warnings.push(format!("the option '{old}' is called '{today}' now"));
+            for (name, _) in pairs.iter_mut().filter(|(name, _)| name == old) {
+                today.clone_into(name);
+            }
+        }
+    }
+    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "on-fail") {
+        *value = value.to_lowercase();
+    }
+    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "role") {
+        let (today, is_old) = pcs::constraint::role(value);
+        if is_old {
+            warnings.push(format!("the role '{value}' is called '{today}' now"));
+        }
+        *value = today;
+    }
+    warnings
 }
 
 impl Deref for Options {

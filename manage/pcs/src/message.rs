@@ -36,6 +36,8 @@ pub enum Message {
     InvalidTargetKind { kind: String, text: String },
     #[error("'{id}' is a fence device, which this action does not accept")]
     NotForFenceDevice { id: String },
+    #[error("unable to find a resource/clone/group: {id}")]
+    UnableToRelocate { id: String, near: Option<String> },
     #[error("a fencing level can only contain fence devices")]
     LevelNeedsFenceDevices,
 
@@ -570,6 +572,7 @@ impl Message {
             | Self::NodeNotInCluster { near: Some(near), .. }
             | Self::ResourceNotFound { near: Some(near), .. }
             | Self::UnableToFindResource { near: Some(near), .. }
+            | Self::UnableToRelocate { near: Some(near), .. }
             | Self::CouldNotFindResource { near: Some(near), .. }
             | Self::UnableToFindGroupOrResource { near: Some(near), .. } => {
                 Some(format!("did you mean {near}?"))

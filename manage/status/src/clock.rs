@@ -6,6 +6,14 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use model::calendar::Moment;
 
+/// Formats a Unix timestamp in local time, as Pacemaker does.
+pub fn local_text(seconds: i64) -> String {
+    Timestamp::from_second(seconds).map_or_else(
+        |_| "unknown".to_owned(),
+        |moment| moment.to_zoned(zone().clone()).strftime("%a %b %e %H:%M:%S %Y").to_string(),
+    )
+}
+
 /// Formats a timestamp as ISO 8601 in UTC.
 pub fn write(moment: Timestamp) -> String {
     moment.strftime("%Y-%m-%d %H:%M:%SZ").to_string()

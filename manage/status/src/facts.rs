@@ -27,7 +27,7 @@ pub fn add_live(seen: &mut ClusterSnapshot, info: &LiveInfo) {
     seen.merge_live(info);
     let change = &mut seen.summary.last_change;
     if let Some(time) = change.time {
-        change.at = Some(crate::summary_text::time(time.unix_secs()));
+        change.at = Some(crate::clock::local_text(time.unix_secs()));
     }
 }
 

@@ -5,8 +5,8 @@ use model::Interval;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::clock::local_text;
 use crate::problem::{Remedy, Text};
-use crate::summary_text::time;
 use crate::text;
 use crate::time::Time;
 
@@ -116,7 +116,7 @@ impl Fencing {
                 format!("delegate={}, ", self.delegate.as_deref().unwrap_or_default())
             }
         };
-        let at = time(self.ended.unwrap_or(self.began));
+        let at = local_text(self.ended.unwrap_or(self.began));
         let Self { target, action, client, origin, .. } = self;
         format!(
             "{action} of {target} {how}{reason}: {delegate}client={client}, origin={origin}, {when}='{at}'"
@@ -224,7 +224,7 @@ pub fn xml(all: &[Fencing]) -> Element {
             event.set("delegate", delegate);
         }
         if let Some(ended) = fencing.ended {
-            event.set("completed", time(ended));
+            event.set("completed", local_text(ended));
         }
         history.push(event);
     }

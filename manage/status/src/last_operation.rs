@@ -9,7 +9,7 @@ use crate::clock;
 use crate::exit_codes::exit_status;
 use crate::history_text::limit_ms;
 use crate::indexed_cib::IndexedCib;
-use crate::status_text::pending_state;
+use crate::rows::pending_state;
 use crate::time::Time;
 
 /// A failed operation and its reason.

@@ -372,7 +372,7 @@ fn headline(resource: &facts::ResourceHistory<'_>) -> String {
     let orphan = if resource.orphaned { " orphan" } else { "" };
     let count = resource.fail_count.as_ref();
     let count = count.map(|count| format!(" fail-count={count}")).unwrap_or_default();
-    let last = resource.last_failure.map(summary_text::time);
+    let last = resource.last_failure.map(crate::clock::local_text);
     let last = last.map(|at| format!(" last-failure='{at}'")).unwrap_or_default();
     format!("{}:{orphan} migration-threshold={}{count}{last}", resource.id, resource.threshold)
 }
@@ -405,7 +405,7 @@ fn operation_line(operation: &Element, timing: bool) -> String {
     }
     if timing {
         if let Ok(at) = get("last-rc-change").parse() {
-            words.push(format!("last-rc-change=\"{}\"", summary_text::time(at)));
+            words.push(format!("last-rc-change=\"{}\"", crate::clock::local_text(at)));
         }
         for name in ["exec-time", "queue-time"] {
             words.extend(operation.get(name).map(|time| format!("{name}=\"{time}ms\"")));
@@ -423,7 +423,7 @@ fn tickets(seen: &ClusterSnapshot) -> Vec<Row> {
         .map(|ticket| {
             let granted = if ticket.granted { "granted" } else { "revoked" };
             let standby = if ticket.standby { " [standby]" } else { "" };
-            let last = ticket.last_granted.map(summary_text::time);
+            let last = ticket.last_granted.map(crate::clock::local_text);
             let last = last.map(|at| format!(" last-granted=\"{at}\"")).unwrap_or_default();
             // For a CIB file, match Pacemaker's output.
             let holder = seen.is_live.then(|| format!(" - {}", ticket.summary()));

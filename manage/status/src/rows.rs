@@ -2,7 +2,18 @@
 
 use pengine::status::ResourceStatus;
 
-use crate::status_text::pending_state;
+/// Returns the transitional state for a pending operation, or `None` if the operation does not
+/// change the resource's state.
+pub(crate) fn pending_state(task: &str) -> Option<&'static str> {
+    match task {
+        "start" => Some("Starting"),
+        "stop" => Some("Stopping"),
+        "migrate_to" | "migrate_from" => Some("Migrating"),
+        "promote" => Some("Promoting"),
+        "demote" => Some("Demoting"),
+        _ => None,
+    }
+}
 
 /// One item of a list, with the items below it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use pengine::status::{NodeStatus, ResourceKind, ResourceStatus, Status};
 use crate::brief_text;
 use crate::node_text::node_lines;
 use crate::remote_nodes::UNKNOWN_ROLE;
-use crate::rows::{self, Row, RowKind, Tone};
+use crate::rows::{self, Row, RowKind, Tone, pending_state};
 use crate::scope::Scope;
 
 /// Returns the node and resource lists, indented as in `crm_simulate`.
@@ -278,19 +278,6 @@ fn primitive(name: &str, resource: &ResourceStatus, status: &Status, placed: boo
 /// Returns the label of a pending operation, such as `Starting`.
 pub fn pending_text(task: &str) -> &'static str {
     pending_state(task).unwrap_or("Monitoring")
-}
-
-/// Returns the transitional state for a pending operation, or `None` if the operation does not
-/// change the resource's state.
-pub fn pending_state(task: &str) -> Option<&'static str> {
-    match task {
-        "start" => Some("Starting"),
-        "stop" => Some("Stopping"),
-        "migrate_to" | "migrate_from" => Some("Migrating"),
-        "promote" => Some("Promoting"),
-        "demote" => Some("Demoting"),
-        _ => None,
-    }
 }
 
 fn bundle(

@@ -134,7 +134,7 @@ fn is_disabled(resource: &ResourceStatus) -> bool {
 
 /// Returns `<resource>`, including the nodes on which it runs.
 fn primitive(status: &Status, resource: &ResourceStatus) -> Element {
-    let under_way = resource.pending.as_deref().and_then(crate::status_text::pending_state);
+    let under_way = resource.pending.as_deref().and_then(crate::rows::pending_state);
     let mut element = Element::new("resource")
         .with("id", resource.name.as_str())
         .with("resource_agent", resource.agent.as_str())
@@ -320,7 +320,7 @@ pub fn history(
                 one.set("fail-count", count);
             }
             if let Some(last) = resource.last_failure {
-                one.set("last-failure", summary_text::time(last));
+                one.set("last-failure", crate::clock::local_text(last));
             }
             for operation in resource.operations {
                 one.push(operation_history(operation));
@@ -358,7 +358,7 @@ fn operation_history(operation: &Element) -> Element {
         shown.set("interval", format!("{interval}ms"));
     }
     if let Some(at) = changed {
-        shown.set("last-rc-change", summary_text::time(at));
+        shown.set("last-rc-change", crate::clock::local_text(at));
     }
     for (name, time) in [("exec-time", took), ("queue-time", waited)] {
         if let Some(time) = time {
@@ -406,7 +406,7 @@ pub fn tickets(cib: &Element, status: &Status) -> Option<Element> {
             .with("status", if ticket.granted { "granted" } else { "revoked" })
             .with("standby", boolean(ticket.standby));
         if let Some(last) = ticket.last_granted {
-            element.set("last-granted", summary_text::time(last));
+            element.set("last-granted", crate::clock::local_text(last));
         }
         let state = states.and_then(|states| states.find_id(&ticket.id));
         for (name, value) in state.into_iter().flat_map(Element::attributes) {

@@ -6,22 +6,9 @@ use crate::rows::{Row, Span};
 use crate::summary::Summary;
 use jiff::Timestamp;
 
-/// Formats a Unix timestamp in local time.
-pub fn time(seconds: i64) -> String {
-    Timestamp::from_second(seconds).map_or_else(
-        |_| "unknown".to_owned(),
-        |moment| {
-            moment
-                .to_zoned(crate::clock::zone().clone())
-                .strftime("%a %b %e %H:%M:%S %Y")
-                .to_string()
-        },
-    )
-}
-
 /// Formats the current local time.
 pub fn now() -> String {
-    time(Timestamp::now().as_second())
+    crate::clock::local_text(Timestamp::now().as_second())
 }
 
 /// The lines that follow the summary in maintenance mode.
@@ -138,7 +125,12 @@ fn detailed_failure(action: &FailedAction) -> String {
     );
     line.extend((!reason.is_empty()).then(|| format!(", exitreason='{reason}'")));
     let (queued, took) = (action.queued_ms, action.took_ms);
-    let change = |at| format!(", last-rc-change='{}', queued={queued}ms, exec={took}ms", time(at));
+    let change = |at| {
+        format!(
+            ", last-rc-change='{}', queued={queued}ms, exec={took}ms",
+            crate::clock::local_text(at)
+        )
+    };
     line.extend(action.at.map(change));
     line
 }
@@ -156,7 +148,7 @@ fn failure(action: &FailedAction) -> String {
     };
     let mut line = format!("{resource} {operation} on {node} {outcome}");
     line.extend((!reason.is_empty()).then(|| format!(" ({reason})")));
-    line.extend(action.at.map(|at| format!(" at {}", time(at))));
+    line.extend(action.at.map(|at| format!(" at {}", crate::clock::local_text(at))));
     line.extend((action.took_ms > 0).then(|| format!(" after {}", duration(action.took_ms))));
     line
 }

@@ -9,7 +9,6 @@ use model::ticket::{
     EXPIRES, GRANTED, LAST_GRANTED, STANDBY, TicketAttributes, TicketEdit, VALID_UNTIL,
 };
 use model::{ExitCode, WallTime};
-use status::summary_text;
 
 use client::cib_source::CibSource;
 
@@ -129,7 +128,7 @@ fn required_ticket(options: &Options, code: ExitCode) -> Result<&str, ToolOutput
 fn readable(key: &str, value: &str) -> String {
     match value.parse() {
         Ok(seconds) if [LAST_GRANTED, EXPIRES, VALID_UNTIL].contains(&key) => {
-            format!("'{}'", summary_text::time(seconds))
+            format!("'{}'", status::clock::local_text(seconds))
         }
         _ => value.to_owned(),
     }
@@ -149,7 +148,7 @@ fn summary(id: &str, state: &TicketAttributes) -> Element {
         .with("status", if state.is_granted() { "granted" } else { "revoked" })
         .with("standby", state.is_standby().to_string());
     if let Some(seconds) = state.get(LAST_GRANTED).and_then(|last| last.parse().ok()) {
-        ticket.set(LAST_GRANTED, summary_text::time(seconds));
+        ticket.set(LAST_GRANTED, status::clock::local_text(seconds));
     }
     for (key, value) in state.iter() {
         if key != EXPIRES && ticket.get(key).is_none() {

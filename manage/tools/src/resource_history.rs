@@ -7,7 +7,7 @@ use cib::Element;
 use model::{ExecStatus, ExitCode};
 use pengine::status::{ResourceStatus, Status};
 use status::exit_codes::execution_status;
-use status::{facts, summary_text};
+use status::facts;
 use wire::tools::action::{Kind, Target};
 
 use super::answer::ToolOutput;
@@ -127,7 +127,7 @@ impl<'a> Operation<'a> {
             changed: get("last-rc-change")
                 .and_then(|s| s.parse().ok())
                 .filter(|seconds| *seconds > 0)
-                .map(summary_text::time),
+                .map(status::clock::local_text),
             exec: get("exec-time"),
             status,
         }

@@ -245,7 +245,7 @@ fn last(node: &str) -> Result<Reply, ToolOutput> {
 
 /// Formats the time of a node's last fencing. The XML has no element if there was none.
 fn last_output(name: &str, ended: Option<i64>) -> Reply {
-    let Some(when) = ended.map(status::summary_text::time) else {
+    let Some(when) = ended.map(status::clock::local_text) else {
         return Reply::new(format!("Node {name} has never been fenced\n"), Vec::new());
     };
     let xml = Element::new("last-fenced").with("target", name).with("when", &when);

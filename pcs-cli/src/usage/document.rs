@@ -1,5 +1,5 @@
-//! The usage table of the commands that work on the CIB, such as `resource`, `constraint` and
-//! `status`.
+//! The usage table of the commands that read the CIB, and of those that take whole files. The crate
+//! `action` has the table of the commands that change a cluster.
 
 use crate::usage::Row;
 
@@ -25,13 +25,6 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("resource", "defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of resources"),
     ("resource", "op defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of operations"),
     ("resource", "relations", "<id> [--full] [--output-format=json|text]", "Show what a resource has to do with others"),
-    ("resource", "agent test", "<agent or its file> [-o <name>=<value>]... [--full] [--output-format=json|text]", "Test whether an agent keeps the rules of OCF, on a host of its own that is gone afterwards; names the broken rule and the line of the script"),
-    ("resource", "agent run", "<id> <action> [--as-cluster] [--full]", "Run an action of a resource's agent here, outside the cluster; with --as-cluster in exactly the environment that the cluster gives it"),
-    ("resource", "debug-start", "<id> [--full] [--force]", "Start a resource here, outside the cluster"),
-    ("resource", "debug-stop", "<id> [--full]", "Stop a resource here, outside the cluster"),
-    ("resource", "debug-promote", "<id> [--full] [--force]", "Promote a resource here, outside the cluster"),
-    ("resource", "debug-demote", "<id> [--full] [--force]", "Demote a resource here, outside the cluster"),
-    ("resource", "debug-monitor", "<id> [--full]", "Look here whether a resource runs"),
     ("stonith", "status", "[<id>] [node=<node>] [--hide-inactive] [--output-format=json|text]", "Show the state of fence devices"),
     ("stonith", "config", "[<id>...] [--show-secrets] [--output-format=cmd|json|text]", "Show the configuration"),
     ("stonith", "list", "[<filter>] [--nodesc] [--output-format=json|text]", "List the fence agents that are installed"),

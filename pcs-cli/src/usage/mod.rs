@@ -41,13 +41,16 @@ pub(crate) const AREAS: [(&str, &str); 25] = [
     ("help", "Show this help, or the usage of an area or a command"),
 ];
 
-/// Returns all commands in the order of the help: in each area, first those that describe actions.
+/// Returns all commands in the order of the help. An area lists its queries of the CIB, then its actions,
+/// and then its commands on hosts.
 pub(crate) fn commands() -> impl Iterator<Item = Row> {
     let listed = action::syntax::commands().filter(|command| !command.summary.is_empty());
     let of_actions = listed.flat_map(|command| {
         command.names().map(move |name| (command.area, name, command.synopsis, command.summary))
     });
-    of_actions.chain(document::COMMANDS.iter().chain(hosts::COMMANDS).copied())
+    let queries =
+        |is_nested| document::COMMANDS.iter().filter(move |row| row.1.contains(' ') == is_nested);
+    queries(false).copied().chain(of_actions).chain(queries(true).chain(hosts::COMMANDS).copied())
 }
 
 /// The options that every command accepts.
@@ -105,14 +108,14 @@ fn rows(area: &str, command: &str) -> String {
         row.2.starts_with(|c: char| c.is_ascii_lowercase())
             && commands().any(|other| other.0 == area && is_below(&other, row.1))
     };
-    let mut described: Vec<(usize, String)> = Vec::new();
+    let mut described: Vec<((usize, bool), String)> = Vec::new();
     let mut last = "";
     let mut nth = 0;
     for row in commands().filter(is_it).filter(|row| !is_group_summary(row)) {
         nth = if row.1 == last && !described.is_empty() { nth + 1 } else { 0 };
         last = row.1;
         let (place, synopsis) = synopsis(&row, nth);
-        described.push((place, format!("    {synopsis}\n        {}\n", row.3)));
+        described.push(((place, row.1 != command), format!("    {synopsis}\n        {}\n", row.3)));
     }
     described.sort_by_key(|(place, _)| *place);
     described.into_iter().map(|(_, text)| text).collect()

@@ -15,12 +15,7 @@ pub use remote::{GuestAdd, GuestRemove, RemoteAdd, RemoteRemove};
 pub use services::{ClusterDestroy, ClusterDisable, ClusterEnable, ClusterStart, ClusterStop};
 pub use setup::{AddressError, ClusterSetup, HostAuthenticate, NamedHost, parse_destination};
 
-use crate::prelude::*;
+use crate::syntax::Command;
 
 pub(crate) const TABLES: &[&[Command]] =
     &[setup::COMMANDS, services::COMMANDS, nodes::COMMANDS, remote::COMMANDS, corosync::COMMANDS];
-
-/// Appends the options that start the cluster on new nodes, now and at boot.
-fn started(line: CommandLine, no_start: bool, no_enable: bool) -> CommandLine {
-    line.flag("--start", !no_start).flag("--enable", !no_enable).flag("--wait", !no_start)
-}

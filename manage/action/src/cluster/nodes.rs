@@ -1,6 +1,6 @@
 //! The actions that add, remove and rename the nodes of a cluster.
 
-use super::started;
+use super::setup::started;
 use crate::fencing::with_paths;
 use crate::prelude::*;
 

@@ -7,13 +7,12 @@ use pcs::cluster::protocol::SUPERUSER;
 use pcs::cluster::setup::{NewNode, Setup};
 use pcs::text::quoted;
 
-use super::started;
 use crate::prelude::*;
 
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Command] = &[
     command("host", "auth", parse_auth, "(<host> [addr=<address>[:<port>]])... [-u <user>] [-p <password>]", "Authenticate to hosts").also("--request-timeout="),
-    command("cluster", "auth", parse_old_auth, "", "").also("-u -p --request-timeout= --force --local --name=").when(|words| !words.is_empty()),
+    command("cluster", "auth", parse_old_auth, "", "").also("-f -u -p --request-timeout= --force --local --name=").when(|words| !words.is_empty()),
     command("cluster", "setup", parse_setup, "<name> (<node> [addr=<address>]...)... [transport <type> ...] [totem ...] [quorum ...] [--enable] [--start [--wait[=<n>]]] [--no-keys-sync] [--no-cluster-uuid] [--force]", "Create a cluster of authenticated hosts").also("--corosync_conf= --overwrite --plan --request-timeout= --name= --addr0= --addr1= --transport= --token="),
 ];
 
@@ -136,6 +135,9 @@ fn parse_auth(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
 
 /// Parses the syntax of pcs 0.9. Tutorials add `--force` to replace a stored token.
 fn parse_old_auth(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
+    if input.has("-f") {
+        input.refuse(&["--force", "--local", "--name", "-f"], false)?;
+    }
     input.deprecated(
         "'pcs cluster auth NODE...' is deprecated, use 'pcs host auth NODE...' instead",
     );
@@ -309,6 +311,11 @@ fn parse_transport(setup: &mut ClusterSetup, words: &[String]) -> Parsed {
     setup.links =
         sections.each("link").iter().map(|link| words::options(link)).collect::<Parsed<_>>()?;
     Ok(())
+}
+
+/// Appends the options that start the cluster on new nodes, now and at boot.
+pub(super) fn started(line: CommandLine, no_start: bool, no_enable: bool) -> CommandLine {
+    line.flag("--start", !no_start).flag("--enable", !no_enable).flag("--wait", !no_start)
 }
 
 impl Definition for ClusterSetup {

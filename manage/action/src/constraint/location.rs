@@ -2,7 +2,6 @@
 
 use pcs::constraint::location::{self, RuleOptions, Subject};
 
-use super::{STANDALONE_SCORE, join_rule};
 use crate::prelude::*;
 
 #[rustfmt::skip]
@@ -11,7 +10,7 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("constraint", "location", parse_scores, "<resource> avoids <node>[=<score>]...", "Make a resource avoid nodes").also("-f --force").when(|words| has_verb(words, "avoids")),
     command("constraint", "location", parse_rule, "<resource> rule [id=] [role=] [score=] <expression>", "Give a resource a score on the nodes that match a rule").also("-f --force").when(|words| has_verb(words, "rule")),
     command("constraint", "location add", parse_add, "<id> <resource> <node> <score> [resource-discovery=<option>] [--force]", "Add a location constraint with an id").also("-f"),
-    command("constraint", "location delete|location remove", parse_delete, "<constraint id>...", "Delete location constraints").also("-f"),
+    command("constraint", "location delete|location remove", parse_delete, "<constraint id>...", "Delete location constraints").also("-f").deprecated("This command is deprecated and will be removed. Please use 'pcs constraint delete' or 'pcs constraint remove' instead."),
 ];
 
 /// The subcommands of `pcs constraint location`, which stand where a resource could.
@@ -20,6 +19,16 @@ const SUBCOMMANDS: [&str; 6] = ["config", "show", "list", "add", "delete", "remo
 /// The options that can precede a rule.
 const RULE_OPTIONS: [&str; 6] =
     ["constraint-id", "id", "resource-discovery", "role", "score", "score-attribute"];
+
+pub(super) const STANDALONE_SCORE: &str = "Specifying score as a standalone value is deprecated and might be removed in a future release, use score=value instead";
+
+/// Joins the words of a rule. Warns if there are several, because that syntax is deprecated.
+pub(crate) fn join_rule(input: &mut Input<'_>, words: &[String]) -> String {
+    if words.len() > 1 {
+        input.deprecated("Specifying a rule as multiple arguments is deprecated and might be removed in a future release, specify the rule as a single string instead");
+    }
+    words.join(" ")
+}
 
 fn has_verb(words: &[String], verb: &str) -> bool {
     matches!(words, [resource, word, ..] if word == verb && !SUBCOMMANDS.contains(&resource.as_str()))
@@ -266,7 +275,6 @@ pub struct LocationDelete {
 }
 
 fn parse_delete(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
-    input.deprecated("This command is deprecated and will be removed. Please use 'pcs constraint delete' or 'pcs constraint remove' instead.");
     Ok(LocationDelete { id: input.some(words)?.into() }.into())
 }
 

@@ -4,6 +4,7 @@ mod location;
 mod relations;
 mod sets;
 
+pub(crate) use location::join_rule;
 pub use location::{Location, LocationDelete, LocationRule, LocationScores, parse_subject};
 pub use relations::{
     Colocation, ColocationDelete, Order, OrderDelete, TicketDependency, TicketDependencyDelete,
@@ -19,16 +20,6 @@ pub(crate) const TABLES: &[&[Command]] =
 pub(crate) const COMMANDS: &[Command] = &[
     command("constraint", "delete|remove", parse_delete, "<constraint id>...", "Delete constraints").also("-f"),
 ];
-
-const STANDALONE_SCORE: &str = "Specifying score as a standalone value is deprecated and might be removed in a future release, use score=value instead";
-
-/// Joins the words of a rule. Warns if there are several, because that syntax is deprecated.
-pub(crate) fn join_rule(input: &mut Input<'_>, words: &[String]) -> String {
-    if words.len() > 1 {
-        input.deprecated("Specifying a rule as multiple arguments is deprecated and might be removed in a future release, specify the rule as a single string instead");
-    }
-    words.join(" ")
-}
 
 /// Deletes the constraints with these ids.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

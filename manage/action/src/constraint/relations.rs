@@ -2,7 +2,7 @@
 
 use pcs::constraint::{self, colocation, order, ticket};
 
-use super::STANDALONE_SCORE;
+use super::location::STANDALONE_SCORE;
 use crate::prelude::*;
 use crate::syntax::Note;
 

@@ -2,7 +2,7 @@
 
 use pcs::resource::{ban, relocate};
 
-use super::is_fence_device;
+use super::kind::is_fence_device;
 use crate::ConstraintDelete;
 use crate::prelude::*;
 

@@ -4,15 +4,15 @@ use pcs::nvset::Pairs;
 use pcs::resource::update;
 use pcs::{Report, Severity};
 
-use super::on;
+use super::kind::on;
 use crate::ResourceUpdate;
 use crate::prelude::*;
 
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Command] = &[
-    command("resource", "op add", parse_add, ADD, "Add an operation").also("-f"),
+    command("resource", "op add", parse_add, ADD, "Add an operation").also("-f").checked_from(2),
     command("resource", "op delete|op remove", parse_delete, DELETE, "Delete an operation").also("-f"),
-    command("stonith", "op add", parse_add, ADD, "Add an operation").also("-f"),
+    command("stonith", "op add", parse_add, ADD, "Add an operation").also("-f").checked_from(2),
     command("stonith", "op delete|op remove", parse_delete, DELETE, "Delete an operation").also("-f"),
 ];
 

@@ -2,18 +2,18 @@
 
 use pcs::resource::{Kind, update};
 
+use super::kind::{on, refuse_fence_device};
 use super::operations::{self, Operation};
-use super::{on, refuse_fence_device};
 use crate::prelude::*;
 
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Command] = &[
-    command("resource", "update", parse_update, UPDATE, "Change a resource").also("-f"),
-    command("resource", "meta", parse_meta, META, "Change the meta attributes of a resource").also("-f"),
+    command("resource", "update", parse_update, UPDATE, "Change a resource").also("-f").checked_from(1),
+    command("resource", "meta", parse_meta, META, "Change the meta attributes of a resource").also("-f").checked_from(1),
     command("resource", "utilization", parse_utilization, "[<id> [<name>=<value>...]] [--output-format=cmd|json|text]", "Show or change the capacity that resources use").also("-f").when(|words| words.len() > 1),
     command("resource", "description", parse_description, "<id> [<text>]", DESCRIBE).also("-f").when(has_text),
-    command("stonith", "update", parse_update, UPDATE, "Change a fence device").also("-f"),
-    command("stonith", "meta", parse_meta, META, "Change the meta attributes of a fence device").also("-f"),
+    command("stonith", "update", parse_update, UPDATE, "Change a fence device").also("-f").checked_from(1),
+    command("stonith", "meta", parse_meta, META, "Change the meta attributes of a fence device").also("-f").checked_from(1),
     command("stonith", "description", parse_description, "<id> [<text>]", DESCRIBE).also("-f").when(has_text),
     command("cib", "element description", parse_description, "<id> [<text>]", DESCRIBE).also("-f").when(has_text),
 ];

@@ -2,7 +2,7 @@
 
 use pcs::resource::{Kind, enable};
 
-use super::{is_fence_device, of_kind, on, split_by_kind};
+use super::kind::{is_fence_device, of_kind, on, split_by_kind};
 use crate::ResourceMeta;
 use crate::prelude::*;
 use crate::syntax::Note;

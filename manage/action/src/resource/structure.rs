@@ -2,14 +2,15 @@
 
 use pcs::resource::{self, Kind, clone, group};
 
-use super::{position, refuse_fence_device};
+use super::kind::refuse_fence_device;
+use super::position;
 use crate::prelude::*;
 
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Command] = &[
     command("resource", "clone", parse_clone, CLONE, "Make a clone of a resource or group").also("-f"),
     command("resource", "promotable", parse_clone, CLONE, "Make a promotable clone of a resource or group").also("-f"),
-    command("resource", "master", parse_master, CLONE, "").also("-f"),
+    command("resource", "master", parse_master, CLONE, "").also("-f").deprecated("'pcs resource master <clone id> <resource>' is now 'pcs resource promotable <resource> <clone id>'; the old spelling still works"),
     command("resource", "unclone", parse_unclone, "<id> [--wait[=<n>]]", "Take a resource out of its clone").also("-f"),
     command("resource", "group add", parse_add, "<group> <id>... [--before=<id> | --after=<id>] [--wait[=<n>]]", "Put resources into a group").also("-f"),
     command("resource", "group delete|group remove|ungroup", parse_remove, "<group> [<id>...] [--wait[=<n>]]", "Take resources out of a group").also("-f"),
@@ -52,7 +53,6 @@ fn can_be_cloned(cib: &Element, id: &str) -> bool {
 
 /// Parses the syntax of pcs 0.10 and earlier, which names the clone first.
 fn parse_master(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
-    input.deprecated("'pcs resource master <clone id> <resource>' is now 'pcs resource promotable <resource> <clone id>'; the old spelling still works");
     let mut words = words.to_vec();
     match words.as_mut_slice() {
         [] => return input.usage_of("promotable"),

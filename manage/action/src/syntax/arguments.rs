@@ -3,30 +3,14 @@
 
 use std::collections::BTreeMap;
 
-/// The long options of `pcs` itself and of the commands outside the table of actions. A trailing `=`
-/// marks those that require a value.
-const OTHER_OPTIONS: &str = "--addr0= --addr1= --all --apply --as-cluster --async --at= --autocorrect \
-    --booth-conf= --booth-key= --config --corosync_conf= --debug --defaults --diff-against= --enable \
-    --file= --force --from= --full --fullhelp --help --hide-inactive --hints= --if-version= \
-    --interactive --local --name= --no-expire-check --no-stop --no-wait --node= --node-down= \
-    --node-up= --nodesc --output-format= --overwrite --plan --quiet --request-timeout= \
-    --show-secrets --skip-offline --start --to= --token= --transport= --version --wait --watch \
-    --xml= --yes";
-
 /// The flags that accept an optional value after `=`.
 const MAY_HAVE_VALUE: [&str; 2] = ["--wait", "--watch"];
 
-/// Returns each long option of any command, and `true` if it requires a value. An option can occur
-/// several times.
-pub fn long_options() -> impl Iterator<Item = (&'static str, bool)> {
-    let other =
-        OTHER_OPTIONS.split(' ').map(|word| (word.trim_end_matches('='), word.ends_with('=')));
-    let of_actions = super::commands().flat_map(super::Command::options);
-    other.chain(of_actions.filter(|(name, _)| name.starts_with("--")))
-}
-
 /// Short options that take a value.
 const SHORT_VALUED: [(char, &str); 4] = [('f', "-f"), ('o', "-o"), ('p', "-p"), ('u', "-u")];
+
+/// A function that returns each long option, and `true` if it requires a value.
+type KnownOptions = fn() -> Box<dyn Iterator<Item = (&'static str, bool)>>;
 
 /// A parsed command line.
 #[derive(Clone, Debug, Default)]
@@ -73,16 +57,16 @@ fn is_number(word: &str) -> bool {
 }
 
 impl Arguments {
-    /// Parses a command line.
-    pub fn parse(argv: &[String]) -> Result<Self, ArgumentError> {
-        let parsed = Self::parse_allowing_repeats(argv).map_err(ArgumentError::Unknown)?;
+    /// Parses a command line that can have the options `known`.
+    pub(super) fn parse_with(argv: &[String], known: KnownOptions) -> Result<Self, ArgumentError> {
+        let parsed = Self::parse_allowing_repeats(argv, known).map_err(ArgumentError::Unknown)?;
         match parsed.repeated {
             Some(option) => Err(ArgumentError::Repeated(option)),
             None => Ok(parsed),
         }
     }
 
-    fn parse_allowing_repeats(argv: &[String]) -> Result<Self, String> {
+    fn parse_allowing_repeats(argv: &[String], known: KnownOptions) -> Result<Self, String> {
         let mut parsed = Self::default();
         let mut rest = argv.iter();
         while let Some(word) = rest.next() {
@@ -93,7 +77,7 @@ impl Arguments {
                     Some((name, value)) => (name, Some(value.to_owned())),
                     None => (long, None),
                 };
-                parsed.long(name, value, &mut rest)?;
+                parsed.long(name, value, &mut rest, known)?;
             } else if word.starts_with('-') && word.len() > 1 && !is_number(word) {
                 parsed.short(&word[1..], &mut rest)?;
             } else {
@@ -111,13 +95,14 @@ impl Arguments {
         name: &str,
         value: Option<String>,
         rest: &mut impl Iterator<Item = &'a String>,
+        known: KnownOptions,
     ) -> Result<(), String> {
         let typed = format!("--{name}");
-        let (option, takes_value) = match long_options().find(|(option, _)| *option == typed) {
+        let (option, takes_value) = match known().find(|(option, _)| *option == typed) {
             Some(found) => found,
             None => {
                 let mut candidates: BTreeMap<_, _> =
-                    long_options().filter(|(option, _)| option.starts_with(&typed)).collect();
+                    known().filter(|(option, _)| option.starts_with(&typed)).collect();
                 match candidates.pop_first() {
                     Some(one) if candidates.is_empty() => one,
                     Some(_) => return Err(format!("option --{name} not a unique prefix")),
@@ -216,15 +201,8 @@ mod tests {
     use super::{ArgumentError, Arguments};
 
     fn parse(line: &str) -> Result<Arguments, String> {
-        Arguments::parse_allowing_repeats(&line.split(' ').map(str::to_owned).collect::<Vec<_>>())
-    }
-
-    #[test]
-    fn an_option_requires_a_value_in_all_commands_or_in_none() {
-        let all: std::collections::BTreeMap<_, _> = super::long_options().collect();
-        for (option, takes_value) in super::long_options() {
-            assert_eq!(all[option], takes_value, "{option}");
-        }
+        let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+        Arguments::parse_allowing_repeats(&words, || Box::new(crate::syntax::long_options()))
     }
 
     #[test]

@@ -139,7 +139,8 @@ impl Input<'_> {
 
     /// Replaces deprecated names of options and roles, with a note for each.
     pub(crate) fn modernise(&mut self, mut options: Options) -> Options {
-        self.notes.extend(words::modernise(&mut options).into_iter().map(Note::Deprecation));
+        self.notes
+            .extend(crate::values::modernise(&mut options).into_iter().map(Note::Deprecation));
         options
     }
 

@@ -3,11 +3,13 @@
 mod arguments;
 mod command_line;
 mod input;
+mod row;
 mod table;
 pub mod words;
 
-pub use arguments::{ArgumentError, Arguments, long_options, with_promoted};
+pub use arguments::{ArgumentError, Arguments, with_promoted};
 pub use command_line::{CommandLine, InvalidValue, quote_word};
 pub use input::{Input, Note, ParseError, Parsed, fail};
-pub use table::{Command, Match, commands, find, parse_line};
-pub(crate) use table::{command, with_overrides};
+pub(crate) use row::command;
+pub use row::{Command, Match};
+pub use table::{commands, find, long_options, parse_line};

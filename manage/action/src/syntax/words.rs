@@ -9,9 +9,6 @@ use pcs::resource::Kind;
 use super::input::{Parsed, fail};
 use crate::Options;
 
-/// Renamed options, as `(old name, new name)`.
-const RENAMED: [(&str, &str); 1] = [("masters", "promoted-max")];
-
 /// Parses `name=value` words. A name may be repeated only with the same value.
 pub fn pairs(words: &[String]) -> Parsed<Pairs> {
     let mut all: Pairs = Vec::new();
@@ -63,32 +60,6 @@ pub fn reject_unknown(options: &Pairs, known: &[&str]) -> Parsed {
 /// `"$options"`.
 pub fn without_empty(words: &[String]) -> Vec<String> {
     words.iter().filter(|word| !word.is_empty()).cloned().collect()
-}
-
-/// Normalizes the case of `role` and `on-fail` values, and replaces deprecated role and option
-/// names with the current ones. Returns a warning for each deprecated name.
-pub(crate) fn modernise(pairs: &mut Pairs) -> Vec<String> {
-    let mut warnings = Vec::new();
-    let named = |pairs: &Pairs, name: &str| pairs.iter().any(|(known, _)| known == name);
-    for (old, today) in RENAMED {
-        if named(pairs, old) && !named(pairs, today) {
-            warnings.push(format!("the option '{old}' is called '{today}' now"));
-            for (name, _) in pairs.iter_mut().filter(|(name, _)| name == old) {
-                today.clone_into(name);
-            }
-        }
-    }
-    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "on-fail") {
-        *value = value.to_lowercase();
-    }
-    for (_, value) in pairs.iter_mut().filter(|(name, _)| name == "role") {
-        let (today, is_old) = pcs::constraint::role(value);
-        if is_old {
-            warnings.push(format!("the role '{value}' is called '{today}' now"));
-        }
-        *value = today;
-    }
-    warnings
 }
 
 /// Rejects duplicate words.

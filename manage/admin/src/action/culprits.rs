@@ -154,6 +154,7 @@ pub(super) fn of_message(message: &Message) -> Vec<Culprit> {
         | Message::ConstrainTheWhole { id, .. }
         | Message::AlreadyClone { id }
         | Message::NotAClone { id }
+        | Message::UnableToRelocate { id, .. }
         | Message::NotForFenceDevice { id }
         | Message::ResourceNotInGroup { resource: id, .. } => Culprit::valued("resource", id),
         Message::GroupAlreadyHas { resources, .. }

@@ -13,12 +13,13 @@ impl Session {
     /// Returns the current and the optimal node of the given resources, or of all if `ids` is empty.
     pub fn preferences(&mut self, ids: &[String]) -> Result<Vec<Preference>> {
         let cib = plan::upgrade(self.cib()?)?;
-        let unknown: Vec<String> =
-            ids.iter().filter(|id| pcs::resource::find(&cib, id).is_none()).cloned().collect();
-        if !unknown.is_empty() {
-            let similar = unknown.iter().filter_map(|id| pcs::resource::near(&cib, id)).collect();
-            return Err(ResourceError::RelocateUnknown { ids: unknown, similar }.into());
-        }
+        self.evaluate(cib.clone(), |env| {
+            for id in ids.iter().filter(|id| pcs::resource::find(&cib, id).is_none()) {
+                let near = pcs::resource::near(&cib, id);
+                env.error(pcs::Message::UnableToRelocate { id: id.clone(), near });
+            }
+            env.checked().map_err(|_| pcs::Failed::ReportedWithoutSummary)
+        })?;
         let (now, options) = status::clock::scheduler();
         Ok(relocate::preferences(&cib, ids, now, &options))
     }

@@ -3,7 +3,6 @@
 use cib::Element;
 use model::WallTime;
 use model::ticket::{EXPIRED, EXPIRES, TicketEdit, VALID_UNTIL};
-use status::summary_text;
 
 use crate::booth_mode;
 
@@ -35,7 +34,7 @@ pub(super) fn describe(edit: &TicketEdit) -> Option<String> {
     let limit = end(edit).map(|end| {
         format!(
             "; it lasts until {}, unless booth renews it after the move",
-            summary_text::time(end)
+            status::clock::local_text(end)
         )
     });
     edit.grants()
