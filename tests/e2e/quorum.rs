@@ -5,6 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::needs::NFTABLES;
+use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
 use crate::web_access::User;
 use crate::world::{TestResult, World, ensure, pause};
@@ -339,7 +340,7 @@ fn other_half(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     world.power.set_broken(true)?;
     world.host(home).cut(0)?;
-    world.until_output(left, "pcs status", &["must be confirmed off"])?;
+    world.until_problem(left, Kind::FencingBlocked, &[world.name(home)])?;
     world.until_output(left, "pcs stonith history", &["the power switch does not answer"])?;
     world.power.set_broken(false)?;
     let fences = format!("Fencing {name}");
