@@ -14,7 +14,7 @@ use crate::json;
 
 impl From<BoothError> for Failure {
     fn from(error: BoothError) -> Self {
-        Self::Text(error.to_string())
+        Self::Text(admin::Error::from(error).to_string())
     }
 }
 

@@ -40,7 +40,10 @@ fn a_drained_server_is_remembered_by_its_name() {
     home.assert_silent(&["director enable web 10.0.0.12", "director enable web 10.0.0.11"]);
     assert!(!home.pcs("director config").contains("drained"));
     let output = home.pcs("director drain web 10.0.0.13");
-    assert!(output.contains("no server '10.0.0.13', but: 10.0.0.11, 10.0.0.12"), "{output}");
+    assert!(
+        output.contains("no server '10.0.0.13'; its servers are: 10.0.0.11, 10.0.0.12"),
+        "{output}"
+    );
 }
 
 #[test]
@@ -59,7 +62,10 @@ fn an_invalid_director_command_is_refused_and_changes_nothing() {
             "Unknown option 'colour'",
         ),
         ("director drain web 10.0.0.11", "there is no director 'web'"),
-        ("director create web 10.0.0.11:80 server=10.0.0.11", "is the address of a real server"),
+        (
+            "director create web 10.0.0.11:80 server=10.0.0.11",
+            "is also the address of a real server",
+        ),
         ("director create web [fd00::1]:80 server=fd00::2 sorry=10.0.0.1:80", "IPv4 and IPv6"),
         (
             "director create web 10.0.0.100:80 server=10.0.0.11 check=http://a.org/",
@@ -115,7 +121,7 @@ fn an_update_that_would_stop_the_service_is_refused() {
     // A misconfigured director must not hide the status of the others.
     home.pcs("resource update web check=tpc --force");
     let output = home.pcs("director status");
-    assert!(output.contains("its parameters are wrong: check: unknown check 'tpc'"), "{output}");
+    assert!(output.contains("its parameters are invalid: check: unknown check 'tpc'"), "{output}");
     assert!(output.contains("tls (10.0.0.100:443) does not run\n  server "), "{output}");
     assert!(output.ends_with("exit 1\n"), "{output}");
 }
@@ -134,7 +140,10 @@ fn servers_are_added_and_removed_by_their_names() {
     assert!(!configured.contains("drained"), "{configured}");
     for (line, output) in [
         ("director server add web 10.0.0.13", "10.0.0.13 is listed twice"),
-        ("director server remove web 10.0.0.12", "no server '10.0.0.12', but: 10.0.0.11, "),
+        (
+            "director server remove web 10.0.0.12",
+            "no server '10.0.0.12'; its servers are: 10.0.0.11, ",
+        ),
         ("director server remove web 10.0.0.11 10.0.0.13", "would have no server left"),
     ] {
         let text = home.pcs(line);

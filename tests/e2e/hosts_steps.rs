@@ -191,7 +191,7 @@ const QUORUM: &[Step] = &[
     succeeds(0, "pcs quorum expected-votes 5", &[])
         .then(0, "corosync-quorumtool -s", &["Expected votes:   5"])
         .then(2, "corosync-quorumtool -s", &["Expected votes:   5"]),
-    fails(0, "pcs quorum expected-votes 6", &["4 would be needed", "nothing was done"]),
+    fails(0, "pcs quorum expected-votes 6", &["quorum needs 4", "nothing was done"]),
     succeeds(1, "pcs quorum expected-votes 3", &[]).then(
         2,
         "corosync-quorumtool -s",
@@ -370,7 +370,7 @@ const BOOTH: &[Step] =
              chmod +x /run/bin/systemctl",
             &[],
         ),
-        fails(2, "PATH=/run/bin:$PATH pcs booth start", &["a node of a cluster"]),
+        fails(2, "PATH=/run/bin:$PATH pcs booth start", &["is a cluster node"]),
         succeeds(2, "PATH=/run/bin:$PATH pcs booth enable --force", &["booth@booth enabled"]),
         succeeds(2, "PATH=/run/bin:$PATH pcs booth start --force", &["booth@booth started"]),
         succeeds(2, "PATH=/run/bin:$PATH pcs booth stop", &["booth@booth stopped"]),

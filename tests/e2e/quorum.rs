@@ -203,7 +203,7 @@ fn left_running(world: &mut World) -> TestResult {
     world.expect_failure(1, "pcs stonith confirm ser1 --force", &why)?;
     world.expect_failure(1, "pcs quorum unblock --force", &why)?;
     world.run_ok(1, "mv /var/lib/pcsd/known-hosts /run/known-hosts")?;
-    let why = ["ser1 is up, but its pcsd cannot be asked", "pcs stonith confirm ser1"];
+    let why = ["ser1 is up, but its pcsd cannot be queried", "pcs stonith confirm ser1"];
     world.expect_failure(1, "pcs quorum unblock --force", &why)?;
     world.power.set_broken(false)?;
     world.run_ok(1, "pcs quorum unblock --force")?;
@@ -249,7 +249,7 @@ fn added_link(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster link remove 1")?;
     world.until_output(1, &listeners, &["0"])?;
     let update = format!("pcs cluster link update 0 ser2={second}");
-    world.expect_failure(0, &update, &["No link that works would stay unchanged"])?;
+    world.expect_failure(0, &update, &["No working link would stay unchanged"])?;
     world.run_ok(0, &format!("pcs cluster link add ser1={first} ser2={second}"))?;
     world.until_output(1, &listeners, &["1"])?;
     world.until_output(0, "pcs cluster link update 0 options mcastport=5500", &["Succeeded"])?;

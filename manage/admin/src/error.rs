@@ -1,5 +1,6 @@
 //! The errors of administrative operations on a cluster or a CIB file.
 
+use std::fmt::Display;
 use std::io;
 use std::path::PathBuf;
 
@@ -20,6 +21,7 @@ use crate::director::DirectorError;
 use crate::explain::error::ExplainError;
 use crate::hosts::HostsError;
 use crate::import::ImportError;
+use crate::overrides::Audience;
 use crate::resource::ResourceError;
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;
@@ -78,18 +80,20 @@ pub enum Error {
     Unsafe(SourceError),
     /// There is no quorum. With `--force`, the change would still be applied to the nodes of this
     /// partition.
-    #[error("Unable to update cib\n{}, use --force to have it hold on the nodes that are here", .0.chain())]
+    #[error("Unable to update cib\n{}", self.with_advice(.0.chain()))]
     NoQuorum(SourceError),
     /// Another client changed the same elements at the same time. Nothing was changed.
     #[error(
-        "Unable to update cib\nSomebody else changed {} at the same time; nothing of this command was done, look at it and try again",
+        "Unable to update cib\nSomebody else changed {} at the same time. This command has \
+         changed nothing; review that change and try again",
         quoted(ids)
     )]
     Conflict { ids: Vec<String> },
     /// The change was retried too often, because other clients kept changing the configuration
     /// first. Nothing was changed.
     #[error(
-        "Unable to update cib\nThe configuration is being changed all the time; nothing of this command was done, try again"
+        "Unable to update cib\nOther clients keep changing the configuration. This command has \
+         changed nothing; try again"
     )]
     Contention,
     /// The configuration does not have the version that the caller required. Nothing was changed.
@@ -108,18 +112,14 @@ pub enum Error {
     #[error("Node '{0}' is an arbitrator: it only votes, and never runs resources")]
     Arbitrator(String),
     #[error(
-        "Node '{0}' is a remote or guest node, so the cluster does not run there. To take it out of use: pcs node standby {0}. To connect to it again: pcs resource cleanup {0}"
+        "Node '{0}' is a remote or guest node, so the cluster does not run there. To stop its \
+         resources: pcs node standby {0}. To connect to it again: pcs resource cleanup {0}"
     )]
     RemoteNode(String),
     #[error(
-        "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
-         rename-corosync {old} {new}' first, use --force to override"
-    )]
-    NotRenamed { old: String, new: String },
-    #[error(
         "node '{node}' seems to be still in the cluster, it {}; remove it with 'pcs cluster node \
          remove {node}'",
-        if *is_member { "runs" } else { "is in corosync.conf" }
+        if *is_member { "is running" } else { "is in corosync.conf" }
     )]
     NotRemoved { node: String, is_member: bool },
     #[error(transparent)]
@@ -137,19 +137,19 @@ pub enum Error {
     Action(#[from] ActionError),
     #[error(transparent)]
     History(#[from] crate::history::HistoryError),
-    #[error(transparent)]
+    #[error("{}", self.with_advice(.0))]
     Resource(#[from] ResourceError),
-    #[error(transparent)]
+    #[error("{}", self.with_advice(.0))]
     Booth(#[from] crate::booth::BoothError),
-    #[error(transparent)]
+    #[error("{}", self.with_advice(.0))]
     Director(#[from] DirectorError),
     #[error(transparent)]
     Auth(#[from] crate::hosts::AuthError),
-    #[error(transparent)]
+    #[error("{}", self.with_advice(.0))]
     Import(#[from] ImportError),
     #[error(transparent)]
     Explain(#[from] ExplainError),
-    #[error(transparent)]
+    #[error("{}", .0.messages().join("\n"))]
     Hosts(#[from] HostsError),
 }
 
@@ -186,6 +186,10 @@ impl Error {
             ) => ExitCode::InsufficientPriv,
             _ => ExitCode::Error,
         }
+    }
+
+    fn with_advice(&self, sentence: impl Display) -> String {
+        Audience::CommandLine.advise(sentence, self.overridden_by())
     }
 }
 

@@ -4,7 +4,7 @@ use cib::edit::{Request, Target};
 use client::cib_source::Cluster;
 use model::ExitCode;
 
-use crate::hosts::node_names;
+use crate::hosts::{HostsError, node_names};
 use crate::{Error, Result, Session};
 
 impl Session {
@@ -14,7 +14,7 @@ impl Session {
             && !force
             && node_names(&self.host().corosync_conf()?).iter().any(|name| name == old)
         {
-            return Err(Error::NotRenamed { old: old.to_owned(), new: new.to_owned() });
+            return Err(HostsError::NotRenamed { old: old.to_owned(), new: new.to_owned() }.into());
         }
         Ok(())
     }

@@ -71,6 +71,7 @@ mod left_running;
 pub mod masked_export;
 mod moves;
 mod node_address;
+mod overrides;
 pub mod plan;
 pub mod progress;
 pub mod qnetd;

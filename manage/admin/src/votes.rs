@@ -118,8 +118,8 @@ impl Votes {
     /// replicated log.
     pub(crate) fn stall(self) -> Option<Problem> {
         (self.is_quorate() && !self.has_log).then(|| {
-            let message = "the rest has enough votes but fewer than half of the nodes, so it loses \
-                           quorum if the others are lost at once";
+            let message = "the remaining nodes have enough votes but are fewer than half of all nodes, so \
+                 they lose quorum if the others are lost at the same time";
             Problem::new(ProblemKind::QuorumLoss, Severity::Critical, Subject::Cluster, message)
                 .with_remedy(Remedy::manual("Keep at least half of the nodes online"))
         })

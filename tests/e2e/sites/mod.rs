@@ -137,12 +137,12 @@ fn break_the_arbitrator(world: &mut World) -> TestResult {
 
     let mut server =
         world.host(ARBITRATOR).start(&["python3", "-c", GARBLING_SERVER], "garbler.out")?;
-    both("gives no valid response")?;
+    both("sends an invalid response")?;
     world.run_ok(ARBITRATOR, "kill $(cat /run/garbler.pid)")?;
     server.wait()?;
 
     world.run_ok(ARBITRATOR, "echo another key > /etc/booth/booth.key && pcs booth start")?;
-    both("has another key")?;
+    both("has a different key")?;
     world.run_ok(ARBITRATOR, "pcs booth stop && pcs booth pull ser1 && pcs booth start")?;
     wait_healthy(world, SOUTH)?;
     // The two sites were a majority all the time.

@@ -8,66 +8,17 @@ use super::culprits::{self, Culprit};
 use super::error::{ActionError, FieldError};
 use super::values::{self, Value};
 use crate::Error;
-use crate::booth::BoothError;
 use crate::director::{AddressConflict, DirectorError};
-use crate::hosts::{AuthFailure, CheckFailure, HostsError};
+use crate::hosts::{AuthFailure, HostsError};
 use crate::import::{ImportError, remarks_text};
+use crate::overrides::{Audience, sentence_of};
 use crate::resource::ResourceError;
 use action::Action;
-
-/// The advice in messages that names options of `pcs`, with its replacement.
-const OPTION_ADVICE: [(&str, &str); 7] = [
-    (" Install it on all nodes, or use --force to override:", " Install it on all nodes:"),
-    (", use --force to override", ""),
-    ("; use --force to override", ""),
-    (" Use --force to override.", ""),
-    (", use --skip-offline to override", ""),
-    (", with --force", ", and override this error"),
-    ("run the same command again", "try again"),
-];
 
 impl Error {
     /// Returns the parts of the error that belong to single values of the request.
     pub fn field_errors(&self) -> Vec<FieldError> {
         self.fields_among(None)
-    }
-
-    /// Returns `true` if the same request could succeed with [`Change::force`](super::Change::force).
-    pub fn is_forceable(&self) -> bool {
-        match self {
-            Self::Action(error) => error.is_forceable,
-            Self::Rejected { .. } => {
-                let is_forceable = |report: &&Report| {
-                    report.forceable || matches!(report.message, Message::ConstrainTheWhole { .. })
-                };
-                let errors = self.error_reports();
-                !errors.is_empty() && errors.iter().all(is_forceable)
-            }
-            Self::Hosts(HostsError::Checks(failures)) => {
-                failures.iter().all(CheckFailure::is_membership)
-            }
-            Self::NoQuorum(_)
-            | Self::Unsafe(_)
-            | Self::NotRenamed { .. }
-            | Self::Booth(BoothError::TicketHeld { .. })
-            | Self::Resource(
-                ResourceError::StillActive { .. } | ResourceError::DeleteUnmanaged { .. },
-            )
-            | Self::Director(DirectorError::Conflict(_))
-            | Self::Hosts(
-                HostsError::Unreachable(_)
-                | HostsError::QuorumLoss { .. }
-                | HostsError::LastCopy { .. }
-                | HostsError::Lockspace(_)
-                | HostsError::SetupIncomplete { .. },
-            )
-            | Self::Import(
-                ImportError::Refused { .. }
-                | ImportError::Incomplete { .. }
-                | ImportError::MissingSoftware(_),
-            ) => true,
-            _ => false,
-        }
     }
 
     /// Returns the error for a reader without a command line: no `Error:` and no `--force`.
@@ -87,19 +38,25 @@ impl Error {
             }
             Self::Commit(error) | Self::NoQuorum(error) => capitalised(&error.chain()),
             Self::Conflict { ids } => format!(
-                "Somebody else changed {} at the same time. Nothing was changed. Look at it and try again.",
+                "Somebody else changed {} at the same time. Nothing was changed. Review that \
+                 change and try again.",
                 pcs::text::quoted(ids)
             ),
             Self::Contention => {
-                "Others keep changing the configuration. Nothing was changed. Try again.".to_owned()
+                "Other clients keep changing the configuration. Nothing was changed. Try again."
+                    .to_owned()
             }
-            Self::Timeout => "The cluster is still busy. It goes on with its actions.".to_owned(),
+            Self::Timeout => "The cluster is still busy. Its actions continue.".to_owned(),
             Self::Import(error) => format!("{error}\n{}", remarks_text(error.remarks())),
             // These messages can begin with the name of a host, which must keep its case.
-            Self::Auth(_) | Self::Hosts(_) => self.to_string(),
+            Self::Auth(error) => error.to_string(),
+            Self::Hosts(error) => lines(error.messages_for(Audience::Api)),
+            Self::Resource(error) => capitalised(&error.to_string()),
+            Self::Booth(error) => capitalised(&error.to_string()),
+            Self::Director(error) => capitalised(&error.to_string()),
             _ => capitalised(&self.to_string()),
         };
-        without_options(text.trim_end())
+        text.trim_end().to_owned()
     }
 
     /// Attaches the fields of `action` that the error is about.
@@ -164,7 +121,7 @@ impl Error {
         }
     }
 
-    fn error_reports(&self) -> Vec<&Report> {
+    pub(crate) fn error_reports(&self) -> Vec<&Report> {
         let (reports, last) = match self {
             Self::Rejected { reports, cause: Failed::Because(last) } => (reports, Some(&**last)),
             Self::Rejected { reports, .. } | Self::Hosts(HostsError::SbdChecks { reports, .. }) => {
@@ -181,7 +138,7 @@ impl Error {
         }
         let of_reports = self.error_reports().into_iter().flat_map(|report| {
             let culprits = culprits::of_message(&report.message).into_iter();
-            culprits.map(move |culprit| (culprit, without_options(&report_text(report))))
+            culprits.map(move |culprit| (culprit, report_text(report)))
         });
         let own = self.culprits().into_iter().map(|culprit| (culprit, self.plain_text()));
         let locate = |(culprit, message): (Culprit, String)| {
@@ -266,14 +223,14 @@ impl Error {
 
 /// Formats a report without its severity and without the advice to use `--force`.
 fn report_text(report: &Report) -> String {
-    let text = Report::info(report.message.clone()).text();
+    let text = sentence_of(report);
     match &report.message {
         Message::AgentValidation { output, .. } if output.is_empty() => {
             "The agent refuses these settings.".to_owned()
         }
         Message::AgentValidation { output, .. } => {
             let lines: Vec<&str> = output.iter().map(|line| without_log_prefix(line)).collect();
-            format!("The agent says: {}", lines.join("\n"))
+            format!("The agent reports: {}", lines.join("\n"))
         }
         // These messages begin with a name, which must keep its case.
         Message::ConstrainTheWhole { .. }
@@ -288,10 +245,6 @@ fn report_text(report: &Report) -> String {
 fn without_log_prefix(line: &str) -> &str {
     let marks = ["ocf-exit-reason:", "ERROR: "];
     marks.iter().find_map(|mark| line.split_once(mark)).map_or(line, |(_, message)| message)
-}
-
-fn without_options(text: &str) -> String {
-    OPTION_ADVICE.iter().fold(text.to_owned(), |text, (advice, plain)| text.replace(advice, plain))
 }
 
 fn capitalised(text: &str) -> String {

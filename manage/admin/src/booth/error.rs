@@ -14,7 +14,7 @@ pub enum BoothError {
     #[error(transparent)]
     Invalid(#[from] BoothMessage),
     #[error(
-        "Unable to read Booth configuration '{}': No such file or directory; make one with 'pcs \
+        "Unable to read Booth configuration '{}': No such file or directory; create one with 'pcs \
          booth setup', or fetch it with 'pcs booth pull'",
         path.display()
     )]
@@ -37,7 +37,7 @@ pub enum BoothError {
         path.display()
     )]
     NoKey { path: PathBuf },
-    #[error("{node}: there is no booth configuration '{name}' there")]
+    #[error("{node}: booth configuration '{name}' does not exist on that host")]
     NotOnHost { node: String, name: String },
     /// A request to the pcsd of another host has failed.
     #[error("{0}")]
@@ -53,18 +53,18 @@ pub enum BoothError {
     ArbitratorRuns { name: String },
     #[error(
         "this host has none of the arbitrator addresses in '{}'; a site runs booth as a resource \
-         ('pcs booth create ip'), use --force to override",
+         ('pcs booth create ip')",
         path.display()
     )]
     NotArbitrator { path: PathBuf },
     #[error(
-        "this host is a node of a cluster, which systemd stops when booth's unit starts; run the \
-         arbitrator on another host, or use --force to override"
+        "this host is a cluster node, and systemd stops the cluster when booth's unit starts; run \
+         the arbitrator on another host"
     )]
     ClusterNode,
     #[error(
-        "this site holds ticket '{ticket}', so a cleanup would stop its resources while booth keeps \
-         it here; run 'pcs booth ticket revoke {ticket}' first, or use --force to override"
+        "this site holds ticket '{ticket}', so a cleanup would stop its resources while booth \
+         keeps it here; run 'pcs booth ticket revoke {ticket}' first"
     )]
     TicketHeld { ticket: String },
     /// The change of a ticket has reached only the nodes of a partition without quorum.

@@ -184,7 +184,6 @@ impl MemberStatus {
                 self.address
             ),
         };
-        let counters = self.counters.unwrap_or_default();
         let (kind, cause, advice) = match &self.state {
             MemberState::NotRunning => (
                 BoothUnreachable,
@@ -204,47 +203,62 @@ impl MemberStatus {
             ),
             MemberState::WrongKey => (
                 BoothKeyMismatch,
-                "has another key than this host, or a clock that is off by more than maxtimeskew"
+                "has a different key from this host, or a clock that is off by more than \
+                 maxtimeskew"
                     .to_owned(),
                 copy,
             ),
             MemberState::Failed { reason } => (
                 BoothInvalidMessages,
-                format!("gives no valid response: {reason}"),
-                format!("Check that booth, and no other program, has port {port} there"),
+                format!("sends an invalid response: {reason}"),
+                format!("Check that booth, and no other program, listens on port {port} there"),
             ),
             MemberState::Up { holders } => {
-                let theirs: BTreeSet<&str> = holders.keys().map(String::as_str).collect();
-                let ours: BTreeSet<&str> = config.ticket_names().collect();
-                if let Some(ticket) = ours.difference(&theirs).next() {
-                    (BoothInvalidMessages, format!("runs without ticket {ticket}"), copy)
-                } else if let Some(ticket) = theirs.difference(&ours).next() {
-                    let cause = format!("runs with ticket {ticket}, which this host does not have");
-                    (BoothInvalidMessages, cause, copy)
-                } else if counters.invalid > 0 {
-                    let cause = format!(
-                        "has sent malformed or invalid messages ({} since the local booth started)",
-                        counters.invalid
-                    );
-                    let advice = "Compare the versions and configurations of booth. A restart of \
-                                  the local booth resets the count";
-                    (BoothInvalidMessages, cause, advice.to_owned())
-                } else if counters.sent > 0 && counters.received == 0 {
-                    let cause = "runs, but none of its UDP packets has arrived since the local \
-                                 booth started";
-                    let advice = format!(
-                        "Check that UDP port {port} is open in both directions. After a repair, \
-                         this warning stays until the two exchange a packet, as for a grant"
-                    );
-                    (BoothUnreachable, cause.to_owned(), advice)
-                } else {
-                    return None;
-                }
+                self.fault_while_up(holders.keys(), config, port, copy)?
             }
         };
         let message = Text::quote(format!("{who} {cause}"));
         let problem = Problem::new(kind, Severity::Warning, Subject::Cluster, message);
         Some(problem.with_remedy(Remedy::manual(advice)))
+    }
+
+    /// Returns the kind, cause and advice of a problem with a member that responds and has
+    /// `tickets`. `copy` is the advice for files that differ.
+    fn fault_while_up<'a>(
+        &self,
+        tickets: impl Iterator<Item = &'a String>,
+        config: &Config,
+        port: &str,
+        copy: String,
+    ) -> Option<(ProblemKind, String, String)> {
+        use ProblemKind::{BoothInvalidMessages, BoothUnreachable};
+        let counters = self.counters.unwrap_or_default();
+        let theirs: BTreeSet<&str> = tickets.map(String::as_str).collect();
+        let ours: BTreeSet<&str> = config.ticket_names().collect();
+        Some(if let Some(ticket) = ours.difference(&theirs).next() {
+            (BoothInvalidMessages, format!("runs without ticket {ticket}"), copy)
+        } else if let Some(ticket) = theirs.difference(&ours).next() {
+            let cause = format!("runs with ticket {ticket}, which this host does not have");
+            (BoothInvalidMessages, cause, copy)
+        } else if counters.invalid > 0 {
+            let cause = format!(
+                "has sent malformed or invalid messages ({} since the local booth started)",
+                counters.invalid
+            );
+            let advice = "Compare the versions and configurations of booth. A restart of \
+                                  the local booth resets the count";
+            (BoothInvalidMessages, cause, advice.to_owned())
+        } else if counters.sent > 0 && counters.received == 0 {
+            let cause = "runs, but none of its UDP packets has arrived since the local \
+                                 booth started";
+            let advice = format!(
+                "Check that UDP port {port} is open in both directions. After a repair, \
+                         this warning stays until the two exchange a packet, as for a grant"
+            );
+            (BoothUnreachable, cause.to_owned(), advice)
+        } else {
+            return None;
+        })
     }
 }
 
@@ -351,9 +365,9 @@ mod tests {
         for (result, received, cause) in [
             (Err(CallError::Timeout(QUERY_TIMEOUT)), good, "is unreachable"),
             (failed("connect to 10.9.0.3 got an error: Connection refused"), good, "does not run"),
-            (failed("10.9.0.3: failed to authenticate"), good, "has another key"),
+            (failed("10.9.0.3: failed to authenticate"), good, "has a different key"),
             (failed("unsupported HMAC algorithm 9; failed to authenticate"), good, "is malformed"),
-            (failed("magic error 78"), good, "gives no valid response: magic error 78"),
+            (failed("magic error 78"), good, "sends an invalid response: magic error 78"),
             (Ok(listed("ticket: A, leader: NONE")), good, "runs without ticket M"),
             (Ok(listed(LIST)), "pkts:7 error:1 authfail:0 invalid:2", "invalid messages (3 since"),
             (Ok(listed(LIST)), "pkts:0 error:0 authfail:0 invalid:0", "none of its UDP packets"),

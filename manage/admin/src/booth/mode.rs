@@ -39,7 +39,10 @@ pub(super) enum Doubt<'a> {
     UnknownTicket,
     #[error("it is manual in '{}', but not in '{}'", manual.display(), automatic.display())]
     Disagreement { manual: &'a Path, automatic: &'a Path },
-    #[error("booth has granted it as an automatic one, or its file has changed since the grant")]
+    #[error(
+        "booth has granted it in automatic mode, or booth's configuration has changed since the \
+         grant"
+    )]
     GrantedAsAutomatic,
 }
 

@@ -13,9 +13,9 @@ pub(super) const NOT_RUNNING: i32 = 7;
 /// The reason why a call of booth's client has failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
-    #[error("'booth' is not installed on this host; install the package of booth")]
+    #[error("'booth' is not installed on this host; install the booth package")]
     NotInstalled,
-    #[error("booth gave no response within {} s", .0.as_secs())]
+    #[error("booth did not respond within {} s", .0.as_secs())]
     Timeout(Duration),
     #[error("{message}")]
     Failed { code: Option<i32>, message: String },
@@ -57,7 +57,7 @@ fn result(finished: &Finished, timeout: Duration) -> Result<Output, CallError> {
         _ if !messages.is_empty() => messages.join("; "),
         _ if !stdout.trim().is_empty() => stdout.trim().to_owned(),
         Termination::Exited(code) => format!("booth exited with status {code}"),
-        Termination::Signalled(signal) => format!("booth was ended by signal {signal}"),
+        Termination::Signalled(signal) => format!("booth was terminated by signal {signal}"),
     };
     Err(CallError::Failed { code: finished.ending.code(), message: reason })
 }

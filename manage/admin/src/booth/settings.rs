@@ -30,7 +30,8 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
     let (sites, arbitrators) = (config.values("site").count(), config.values("arbitrator").count());
     if sites + arbitrators < 3 && config.ticket_names().any(|ticket| !config.is_manual(ticket)) {
         problems.push(warning(
-            "booth has no arbitrator, so the loss of either site ends its tickets on both sites"
+            "booth has no arbitrator, so if either site is lost, the other site loses its \
+             tickets, too"
                 .into(),
             "Add 'arbitrator = ADDRESS' for a host in a third place",
         ));
@@ -58,7 +59,7 @@ pub(crate) fn problems(name: &str, config: &Config) -> Vec<Problem> {
         if let Some(mode) = mode.filter(|mode| !mode.eq_ignore_ascii_case("automatic")) {
             problems.push(warning(
                 text!(
-                    "booth takes mode '{mode}' for 'automatic', so ticket {ticket} expires",
+                    "booth treats mode '{mode}' as 'automatic', so ticket {ticket} expires",
                     mode = Text::quote(mode),
                     ticket = Text::ticket(ticket)
                 ),

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use director::core::{NAMES, VirtualAddress};
 use director::service;
 
-/// An error in the settings of a load balancer. Its text is the message that `pcs` prints.
+/// An error in the settings of a load balancer.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum DirectorError {
     /// No load balancer has this ID. `known` lists the existing ones.
@@ -18,9 +18,9 @@ pub enum DirectorError {
     /// A value is invalid, or this host does not support it.
     #[error(transparent)]
     Settings(#[from] service::DirectorError),
-    #[error("{0}; use --force to override")]
+    #[error("{0}")]
     Conflict(AddressConflict),
-    #[error("director '{id}' has no server '{server}', but: {}", known.join(", "))]
+    #[error("director '{id}' has no server '{server}'; its servers are: {}", known.join(", "))]
     UnknownServer { id: String, server: String, known: Vec<String> },
     #[error("director '{id}' would have no server left; 'pcs director delete {id}' deletes it")]
     LastServer { id: String },
@@ -29,7 +29,7 @@ pub enum DirectorError {
 fn alternatives(known: &[String]) -> String {
     match known {
         [] => "; create one with 'pcs director create'".to_owned(),
-        known => format!(", but: {}", known.join(", ")),
+        known => format!("; the directors are: {}", known.join(", ")),
     }
 }
 
@@ -37,14 +37,12 @@ fn alternatives(known: &[String]) -> String {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AddressConflict {
     #[error(
-        "{ip} is the address of node '{node}', which is lost when the director moves: choose an \
-         address that no host has"
+        "{ip} is the address of node '{node}', and the node would lose it when the director \
+         moves; choose an address that no host has"
     )]
     Node { ip: IpAddr, node: String },
-    #[error(
-        "{ip} is the address of a real server, too: choose one for the clients that no host has"
-    )]
+    #[error("{ip} is also the address of a real server; choose a virtual address that no host has")]
     RealServer { ip: IpAddr },
-    #[error("director '{id}' has {address} already: add the servers to it")]
+    #[error("director '{id}' already uses {address}; add the servers to that director")]
     Director { id: String, address: VirtualAddress },
 }

@@ -101,7 +101,7 @@ fn text(director: &DirectorStatus) -> Vec<String> {
     let place = director.node.as_ref().map_or_else(|| "does not run".into(), |n| format!("on {n}"));
     let mut lines = vec![format!("{} ({}) {place}", director.id, director.virtuals.join(", "))];
     if let Some(why) = &director.error {
-        lines.push(format!("  its parameters are wrong: {why}"));
+        lines.push(format!("  its parameters are invalid: {why}"));
         return lines;
     }
     lines.extend(director.warnings.iter().map(|text| format!("  Warning: {text}")));

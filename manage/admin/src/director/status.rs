@@ -153,10 +153,10 @@ fn server_status(
             (None, Some(State::Up), None, Some("it is not checked"))
         }
         ServerStates::Reported(servers) => {
-            (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
+            (find(servers), Some(State::Unknown), None, Some("its first check is in progress"))
         }
         ServerStates::FromAttributes { servers, unchecked, .. } if unchecked.contains(&name) => {
-            (find(servers), Some(State::Unknown), None, Some("its first check is under way"))
+            (find(servers), Some(State::Unknown), None, Some("its first check is in progress"))
         }
         ServerStates::FromAttributes { servers, since, .. } => {
             (find(servers), Some(State::Up), since.clone(), Some("it answers"))

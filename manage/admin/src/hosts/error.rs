@@ -1,6 +1,7 @@
 //! The errors of operations on hosts.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::io;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
@@ -15,17 +16,19 @@ use super::device::error::DeviceError;
 use super::external::ProgramError;
 use super::lockspace_error::LockspaceError;
 use super::{ActionFailure, CheckFailure, HostFailure, LateNode, LocalAction, OfflineChange};
+use crate::overrides::Audience;
 
 /// Corosync's limits for the length of a key, in bytes.
 pub(super) const KEY_LENGTHS: RangeInclusive<usize> = 128..=4096;
 
-/// An error of an operation on hosts. Its text consists of its [messages](Self::messages).
+/// An error of an operation on hosts. Its text lacks the advice on options that its
+/// [messages](Self::messages) have.
 #[derive(Debug, thiserror::Error)]
 pub enum HostsError {
     /// This host has no corosync.conf.
     #[error(
-        "Unable to read '{}': No such file or directory; this host is no member of a cluster, \
-         make one with 'pcs cluster setup'",
+        "Unable to read '{}': No such file or directory; this host is not a member of a cluster, \
+         create one with 'pcs cluster setup'",
         path.display()
     )]
     NoCluster { path: PathBuf },
@@ -42,17 +45,22 @@ pub enum HostsError {
     )]
     IsRemoteNode { name: String },
     #[error(
+        "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
+         rename-corosync {old} {new}' first"
+    )]
+    NotRenamed { old: String, new: String },
+    #[error(
         "node '{node}' has no connection and may still run resources; wait until it is fenced, or \
-         switch it off and run 'pcs stonith confirm {node}', use --force to override"
+         switch it off and run 'pcs stonith confirm {node}'"
     )]
     RemoteNodeLost { node: String },
     #[error(
-        "node '{node}' is in standby and still runs resources; see 'pcs status', use --force to override"
+        "node '{node}' is in standby and still runs resources; look for the cause in 'pcs status'"
     )]
     RemoteNodeBusy { node: String },
     #[error(
         "{} would keep running on node '{node}'; end the maintenance or let the cluster manage \
-         them, use --force to override",
+         them",
         quoted(resources)
     )]
     RemoteNodeUnmanaged { node: String, resources: Vec<String> },
@@ -89,20 +97,20 @@ pub enum HostsError {
     #[error(transparent)]
     Lockspace(#[from] LockspaceError),
     /// These hosts could not be reached before a change. Nothing was changed.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     Unreachable(BTreeMap<String, PcsdError>),
     /// Some hosts failed the checks for joining a cluster. Nothing was changed.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     Checks(Vec<CheckFailure>),
     /// Some hosts failed the checks for running SBD. Nothing was changed.
     #[error("{}", sbd_text(failures, reports))]
     SbdChecks { failures: Vec<HostFailure>, reports: Vec<Report> },
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     Action(ActionFailure),
     /// A request or a file transfer failed on these hosts, and succeeded on the others.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     Requests(Vec<HostFailure>),
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     NotJoined(Vec<LateNode>),
     /// These nodes were started, but still have Pacemaker instead of Systole.
     #[error(
@@ -112,23 +120,22 @@ pub enum HostsError {
     )]
     NotMoved(Vec<String>),
     /// The cluster setup failed after it had changed some hosts.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     SetupIncomplete { cause: Box<HostsError>, is_forced: bool },
     /// The preparation of the new host failed. The existing nodes were not changed.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     NodeNotAdded { node: String, cause: Box<HostsError> },
     /// The nodes have new certificates from the quorum device on `issuer`, but not all of them have
     /// the new corosync.conf.
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     DeviceChangeIncomplete { issuer: String, cause: Box<HostsError> },
     #[error(
-        "Stopping the {} will cause a loss of the quorum, use --force to override",
+        "Stopping the {} will cause a loss of the quorum",
         if nodes.len() == 1 { "node" } else { "node(s)" }
     )]
     QuorumLoss { nodes: Vec<String> },
     #[error(
-        "The current configuration may be only on {}; start the cluster on the nodes that stay, use \
-         --force to override",
+        "The current configuration may be only on {}; start the cluster on the remaining nodes",
         quoted(nodes)
     )]
     LastCopy { nodes: Vec<String> },
@@ -148,20 +155,20 @@ pub enum HostsError {
     )]
     OutdatedConf { node: String },
     #[error(
-        "No link that works would stay unchanged, so nodes could lose each other and be fenced; add \
-         another link first or stop the cluster, use --force to override"
+        "No working link would stay unchanged, so nodes could lose their connection and be \
+         fenced; add another link first or stop the cluster"
     )]
     LastLink,
     #[error(
-        "The cluster runs on {}, and this node cannot see which of their links work. Run the command \
-         there, use --force to override",
+        "The cluster runs on {}, and this node cannot see which of their links work. Run the \
+         command there",
         quoted(nodes)
     )]
     LinksUnseen { nodes: Vec<String> },
     #[error(
-        "Unable to reach {}, which would keep only outdated links, could not rejoin and might fence \
-         the other nodes; start pcsd there and run 'pcs cluster stop --all' first, or remove such a \
-         node, use --force to override",
+        "Unable to reach {}, which would keep only outdated links, could not rejoin and might \
+         fence the other nodes; start pcsd there and run 'pcs cluster stop --all' first, or \
+         remove such a node",
         quoted(nodes)
     )]
     LinksMissed { nodes: Vec<String> },
@@ -182,12 +189,13 @@ pub enum HostsError {
         quoted(nodes)
     )]
     RestoreOmitsNodes { nodes: Vec<String> },
-    #[error("{}", self.messages().join("\n"))]
+    #[error("{}", self.sentences())]
     RestoreUnreachable(Vec<HostFailure>),
     #[error("The cluster does not run on this host, so there is nothing to reload")]
     NothingToReload,
     #[error(
-        "The key has {length} bytes, it must have {} to {}; make one with 'pcs cluster authkey corosync'",
+        "The key has {length} bytes, it must have {} to {}; create one with 'pcs cluster authkey \
+         corosync'",
         KEY_LENGTHS.start(),
         KEY_LENGTHS.end()
     )]
@@ -216,7 +224,7 @@ pub enum HostsError {
     /// The operation changes hosts and does not support a dry run. Nothing was changed.
     #[error("this operation changes hosts, and cannot be planned")]
     DryRun,
-    #[error("the kernel gave no random bytes")]
+    #[error("unable to get random bytes from the kernel")]
     NoRandomness,
     #[error(transparent)]
     Runtime(#[from] RuntimeError),
@@ -225,61 +233,62 @@ pub enum HostsError {
 }
 
 impl HostsError {
-    /// Returns the separate messages of the error, such as one for each host.
+    /// Returns the separate messages that `pcs` prints, such as one for each host.
     pub fn messages(&self) -> Vec<String> {
-        let followed_by = |mut messages: Vec<String>, last: String| {
-            messages.push(last);
-            messages
-        };
-        match self {
-            Self::Unreachable(errors) => errors
-                .iter()
-                .map(|(host, error)| {
-                    format!("{}, use --skip-offline to override", error.text(host))
-                })
-                .collect(),
-            Self::Checks(failures) if failures.iter().any(CheckFailure::is_membership) => {
-                let advice = "Some nodes are already in a cluster. Enforcing this will destroy \
-                              existing cluster on those nodes. You should remove the nodes from \
-                              their clusters instead to keep the clusters working properly, use \
-                              --force to override";
-                followed_by(texts(failures), advice.to_owned())
+        self.messages_for(Audience::CommandLine)
+    }
+
+    fn sentences(&self) -> String {
+        self.messages_for(Audience::Api).join("\n")
+    }
+
+    pub(crate) fn messages_for(&self, audience: Audience) -> Vec<String> {
+        let advise = |sentence: &dyn Display| audience.advise(sentence, self.overridden_by());
+        let (mut messages, last) = match self {
+            Self::Unreachable(errors) => {
+                return errors.iter().map(|(host, error)| advise(&error.text(host))).collect();
             }
-            Self::Checks(failures) => texts(failures),
-            Self::Action(failure) => failure.messages(),
-            Self::Requests(failures) => texts(failures),
-            Self::NotJoined(nodes) => texts(nodes),
-            Self::RestoreUnreachable(failures) => followed_by(
+            Self::Checks(failures) => {
+                let summary = "Some nodes are already in a cluster. Enforcing this will destroy \
+                               existing cluster on those nodes. You should remove the nodes from \
+                               their clusters instead to keep the clusters working properly";
+                let option = failures.iter().find_map(CheckFailure::overridden_by);
+                let summary = option.map(|_| audience.advise(summary, option));
+                return texts(failures).into_iter().chain(summary).collect();
+            }
+            Self::Action(failure) => return failure.messages(),
+            Self::Requests(failures) => return texts(failures),
+            Self::NotJoined(nodes) => return texts(nodes),
+            Self::RestoreUnreachable(failures) => (
                 texts(failures),
-                "unable to restore the cluster: all of its nodes have to be reached".to_owned(),
+                "unable to restore the cluster: all of its nodes must be reachable".to_owned(),
             ),
-            Self::SetupIncomplete { cause, is_forced } => {
-                let force = if *is_forced { "" } else { ", with --force" };
-                let advice = format!(
-                    "The cluster has not been set up: hosts without corosync.conf are no members. \
-                     Mend what is wrong and run the same command again{force}; it begins anew on \
-                     all hosts"
-                );
-                followed_by(cause.messages(), advice)
-            }
-            Self::NodeNotAdded { node, cause } => {
-                let advice = format!(
-                    "'{node}' has not been added: the cluster's nodes are as they were. Mend what \
-                     is wrong and run the same command again"
-                );
-                followed_by(cause.messages(), advice)
-            }
-            Self::DeviceChangeIncomplete { issuer, cause } => {
-                let advice = format!(
+            Self::SetupIncomplete { cause, .. } => (
+                cause.messages_for(audience),
+                "The cluster has not been set up: a host without corosync.conf is not a member. A \
+                 new attempt starts over on all hosts. Correct the error and try again"
+                    .to_owned(),
+            ),
+            Self::NodeNotAdded { node, cause } => (
+                cause.messages_for(audience),
+                format!(
+                    "'{node}' has not been added, and the existing nodes are unchanged. Correct the \
+                     error and try again"
+                ),
+            ),
+            Self::DeviceChangeIncomplete { issuer, cause } => (
+                cause.messages_for(audience),
+                format!(
                     "The nodes already have new certificates from '{issuer}'. A node whose \
                      corosync.conf names another quorum device loses its vote at the next \
                      connection. If a node has the new corosync.conf, run 'pcs cluster sync' and \
-                     'pcs cluster reload corosync' there. Otherwise run the same command again"
-                );
-                followed_by(cause.messages(), advice)
-            }
-            other => vec![other.to_string()],
-        }
+                     'pcs cluster reload corosync' there. Otherwise try again"
+                ),
+            ),
+            other => (Vec::new(), other.to_string()),
+        };
+        messages.push(advise(&last));
+        messages
     }
 }
 
@@ -318,7 +327,7 @@ mod tests {
             HostsError::DeviceChangeIncomplete { issuer: "third".to_owned(), cause }.messages();
         assert!(messages[0].starts_with("'n2' has a newer corosync.conf"));
         assert!(messages[1].contains("already have new certificates from 'third'"));
-        assert!(messages[1].ends_with("run the same command again"));
+        assert!(messages[1].ends_with("Otherwise try again"));
     }
 
     #[test]
@@ -333,6 +342,6 @@ mod tests {
         let messages = error.messages();
         assert_eq!(messages[0], "unable to destroy cluster on all hosts\nn2: the disk is full");
         assert!(messages[1].contains("again, with --force"));
-        assert_eq!(error.to_string(), messages.join("\n"));
+        assert_eq!(crate::Error::from(error).to_string(), messages.join("\n"));
     }
 }

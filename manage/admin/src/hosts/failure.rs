@@ -107,9 +107,9 @@ impl HostAction {
             Self::Destroy => "unable to destroy cluster".to_owned(),
             Self::DestroyRemains => "unable to destroy cluster on all hosts".to_owned(),
             Self::UpdateConf => {
-                "Unable to set corosync config on all nodes; only nodes that say 'Succeeded' have \
-                 the new one. When all nodes respond, run 'pcs cluster sync' on a node that has it, \
-                 then 'pcs cluster reload corosync' if the cluster runs"
+                "Unable to set corosync config on all nodes; only the nodes listed with \
+                 'Succeeded' have the new one. When all nodes respond, run 'pcs cluster sync' on \
+                 a node that has it, then 'pcs cluster reload corosync' if the cluster runs"
                     .to_owned()
             }
             Self::CopyConf => "Unable to set corosync config".to_owned(),
@@ -214,13 +214,17 @@ impl fmt::Display for HostFailure {
         match &self.cause {
             FailureCause::Request(error) => f.write_str(&error.line(host)),
             FailureCause::InvalidResponse { reason } => {
-                write!(f, "{host}: the answer of its pcsd cannot be read: {reason}")
+                write!(f, "{host}: the response of its pcsd cannot be read: {reason}")
             }
             FailureCause::File { kind, message } => {
                 write!(f, "{host}: unable to handle the file '{}': {message}", kind.label())
             }
             FailureCause::NoFileResult { kind } => {
-                write!(f, "{host}: nothing is known of the file '{}'", kind.label())
+                write!(
+                    f,
+                    "{host}: the response of its pcsd has no result for the file '{}'",
+                    kind.label()
+                )
             }
         }
     }

@@ -165,7 +165,11 @@ impl fmt::Display for HostProgress {
         match self {
             Self::Authorized { host } => write!(f, "{host}: Authorized"),
             Self::TokensNotShared { host, error } => {
-                write!(f, "Warning: {host} was not told about the hosts: {}", error.text(host))
+                write!(
+                    f,
+                    "Warning: {host} did not receive the tokens of the hosts: {}",
+                    error.text(host)
+                )
             }
             Self::DefaultAddress { host, address } => {
                 write!(f, "No addresses specified for host '{host}', using '{address}'")
@@ -233,11 +237,12 @@ impl fmt::Display for HostProgress {
             Self::DestroyingWithoutStop(failure) => {
                 failure.messages().iter().try_for_each(|text| writeln!(f, "Error: {text}"))?;
                 f.write_str(
-                    "Warning: unable to stop all nodes in order, destroying the cluster anyway",
+                    "Warning: unable to stop all nodes cleanly, destroying the cluster anyway",
                 )
             }
             Self::CibRemovalFailed(failure) => {
-                // The node daemon's "nothing was done" is true only of its own step.
+                // The node daemon's "nothing was done" is true only of its own step. Released
+                // versions of pcsd pass it on as text.
                 let text = failure.to_string().replace("; nothing was done", "");
                 write!(f, "Warning: {text}")
             }
@@ -257,7 +262,8 @@ impl fmt::Display for HostProgress {
             Self::RemovalUnfinished { nodes } => write!(
                 f,
                 "Warning: the removal is not finished; while the cluster runs, finish it with \
-                 'pcs cluster node remove {}' on a node that says 'Succeeded', and add --skip-offline if a node is down",
+                 'pcs cluster node remove {}' on a node listed with 'Succeeded', and add \
+                 --skip-offline if a node is down",
                 nodes.join(" ")
             ),
             Self::DefaultWatchdog { host } => write!(
@@ -285,8 +291,8 @@ impl fmt::Display for HostProgress {
             ),
             Self::RemoteHostsUnknown { hosts } => write!(
                 f,
-                "Warning: {} is not authenticated, so take care of {} and /etc/pacemaker/authkey \
-                 there yourself",
+                "Warning: {} is not authenticated, so you must manage the service {} and the file \
+                 /etc/pacemaker/authkey there manually",
                 quoted(hosts),
                 Service::Remote
             ),

@@ -9,15 +9,16 @@ use pcs::text::quoted;
 use pcs::{Report, Severity};
 
 use crate::director::DirectorError;
+use crate::overrides::{Audience, sentence_of};
 
-const FORCE_ADVICE: &str = "Some lines were not understood, use --force to override";
+const NOT_UNDERSTOOD: &str = "Some lines were not understood";
 
-/// An error of an import. Its text is the message that `pcs` prints, and contains no secrets.
+/// An error of an import. Its text contains no secrets.
 #[derive(Debug, thiserror::Error)]
 pub enum ImportError {
     #[error("Unable to read '{name}': {}", reason(source))]
     Read { name: String, source: io::Error },
-    #[error("No file is named that is one of {}", FILE_NAMES.join(", "))]
+    #[error("No supported file was given; the supported files are {}", FILE_NAMES.join(", "))]
     NoFiles,
     #[error("{name}: the input exceeds the limit of {} MiB; nothing was imported", BYTES_MAX >> 20)]
     TooLarge { name: String },
@@ -32,14 +33,14 @@ pub enum ImportError {
     #[error("The cluster has this id already; nothing was configured: {command}")]
     IdTaken { command: String, remarks: Vec<Remark> },
     /// An import step was refused, and `--force` was not given. `command` is the first such step.
-    #[error("This command was refused; nothing was configured: {command}\n{FORCE_ADVICE}")]
+    #[error("This command was refused; nothing was configured: {command}\n{NOT_UNDERSTOOD}")]
     Refused { command: String, remarks: Vec<Remark> },
     /// A line of the input was not understood, and `--force` was not given.
-    #[error("{FORCE_ADVICE}")]
+    #[error("{NOT_UNDERSTOOD}")]
     Incomplete { remarks: Vec<Remark> },
     #[error(
-        "This host lacks what these resources need; nothing was configured. Install it on all \
-         nodes, or use --force to override:{}",
+        "This host lacks software that these resources need; nothing was configured:{}\nInstall \
+         it on all nodes",
         AgentFinding::list(.0)
     )]
     MissingSoftware(Vec<AgentFinding>),
@@ -90,7 +91,7 @@ impl fmt::Display for AgentFinding {
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum StepError {
     /// The step is not valid for the configuration. All reports are errors.
-    #[error("{}", one_line(.0.iter().map(without_prefix)))]
+    #[error("{}", one_line(.0.iter().map(sentence_of)))]
     Rejected(Vec<Report>),
     #[error("the configuration would not conform to the schema: {}", one_line(violations.iter().cloned()))]
     Invalid { violations: Vec<String> },
@@ -101,6 +102,17 @@ pub enum StepError {
     /// The import step is valid, but `pcs` would misread the command line that is printed for it.
     #[error("pcs would read '{word}' as a keyword or an option: rename it, or use --apply")]
     Ambiguous { word: String },
+}
+
+impl StepError {
+    /// Returns the text with the advice to use `--force`, if that overrides the error.
+    pub(super) fn with_advice(&self) -> String {
+        match self {
+            Self::Rejected(reports) => one_line(reports.iter().map(without_prefix)),
+            Self::Director(error) => Audience::CommandLine.advise(error, error.overridden_by()),
+            _ => self.to_string(),
+        }
+    }
 }
 
 fn without_prefix(report: &Report) -> String {

@@ -102,7 +102,7 @@ impl Session {
         };
         let mut before = current.unwrap_or_else(|| selection::new_cluster(&plan));
         let (mut trial, mut applied) = self.try_steps(&before, &plan, settings);
-        let refusals = remove_refused(&mut plan, &trial);
+        let refusals = remove_refused(&mut plan, &trial, settings.is_for_printing);
         if !request.apply {
             return Ok(ImportOutcome { plan, refusals, applied: None });
         }
@@ -211,7 +211,10 @@ impl Session {
 }
 
 /// Marks the import steps that need `--force`, and removes and returns the steps that were refused.
-fn remove_refused(plan: &mut Plan, trial: &Trial) -> Vec<Refusal> {
+///
+/// Only a printed import has the advice to use `--force` in its remarks. An applied import fails
+/// with an error that gives the advice.
+fn remove_refused(plan: &mut Plan, trial: &Trial, is_for_printing: bool) -> Vec<Refusal> {
     for index in &trial.forced {
         plan.steps[*index].is_forced = true;
     }
@@ -219,7 +222,9 @@ fn remove_refused(plan: &mut Plan, trial: &Trial) -> Vec<Refusal> {
     let refusals = refusals
         .map(|(index, error)| Refusal { step: plan.steps[*index].clone(), error: error.clone() })
         .collect();
-    plan.remove_rejected(&trial.refusals);
+    let reason = if is_for_printing { StepError::with_advice } else { StepError::to_string };
+    let reasons = trial.refusals.iter().map(|(index, error)| (*index, reason(error)));
+    plan.remove_rejected(&reasons.collect());
     refusals
 }
 

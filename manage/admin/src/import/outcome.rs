@@ -80,7 +80,7 @@ fn left_out(planned: &PlannedStep, reason: &str) -> Value {
 impl Serialize for ImportOutcome {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let refused = self.refusals.iter().map(|Refusal { step, error }| {
-            left_out(step, &step.command_line().mask(&error.to_string()))
+            left_out(step, &step.command_line().mask(&error.with_advice()))
         });
         let mut value = json!({
             "commands": self.plan.steps.iter().map(command).collect::<Vec<_>>(),

@@ -25,7 +25,8 @@ impl fmt::Display for ImportProgress {
             Self::InvalidParameters(finding) => write!(f, "Warning: {finding}"),
             Self::MissingSoftware(findings) => write!(
                 f,
-                "Warning: This host lacks what these resources need. Install it on all nodes:{}",
+                "Warning: This host lacks software that these resources need. Install it on all \
+                 nodes:{}",
                 AgentFinding::list(findings)
             ),
         }

@@ -71,8 +71,8 @@ impl fmt::Display for ConfigWarning {
         match self {
             Self::NodeAddress { ip, node } => write!(
                 f,
-                "{ip} is the address of node '{node}', which is lost when the resource stops or \
-                 moves: choose an address that no host has"
+                "{ip} is the address of node '{node}', and the node would lose it when the \
+                 resource stops or moves; choose an address that no host has"
             ),
             Self::AddressConflict(conflict) => conflict.fmt(f),
             Self::AmbiguousDevice(device) => write!(f, "{device}; name its node in pcmk_host_list"),

@@ -63,8 +63,8 @@ pub(super) enum Refusal {
     Alive { node: String, sign: SignOfLife },
     #[error(
         "{node} is not off: {sign}. It has continued without this node. Repair the connection to \
-         {node}, or stop the cluster on this node. To end its service and continue here instead, type \
-         'pcs cluster stop --force' on {node}"
+         {node}, or stop the cluster on this node. To stop its resources and continue here \
+         instead, type 'pcs cluster stop --force' on {node}"
     )]
     Serving { node: String, sign: SignOfLife },
     #[error(
@@ -105,13 +105,13 @@ pub(super) enum Refusal {
     )]
     LeftRunning { node: String, resources: Vec<String>, is_removed: bool },
     #[error(
-        "{node} is up, but its pcsd cannot be asked what runs there; that needs root and 'pcs host \
-         auth {node}'. Or make sure that nothing runs there, type 'pcs stonith confirm {node}', and \
-         repeat this command"
+        "{node} is up, but its pcsd cannot be queried for running resources; that needs root and \
+         'pcs host auth {node}'. Alternatively, make sure that nothing runs there, type 'pcs \
+         stonith confirm {node}', and repeat this command"
     )]
     Unasked { node: String },
     #[error(
-        "{node} is up, and may still run resources that this cluster knows nothing about. Start the \
+        "{node} is up, and may still run resources that are unknown to this cluster. Start the \
          cluster there, or switch it off and repeat this command"
     )]
     Unprobed { node: String },
@@ -121,8 +121,8 @@ pub(super) enum Refusal {
     )]
     TooFewVotes { present: u32 },
     #[error(
-        "of {votes} votes {} would be needed, and the members of this partition have {present}; \
-         nothing was done",
+        "with {votes} expected votes, quorum needs {}, but the members of this partition have \
+         {present}; nothing was done",
         votes / 2 + 1
     )]
     TooManyVotes { votes: u32, present: u32 },

@@ -123,6 +123,8 @@ fn nobody_given_up(switched_off: &[String], info: &LiveInfo) -> String {
 }
 
 /// Corrects a refusal of the node daemon, whose "nothing was done" is true only of its own step.
+///
+/// Released daemons send both spellings as part of their text, and have no field for the outcome.
 fn with_fencings(error: Error, switched_off: &[String]) -> Error {
     let Error::Refused { message, code } = &error else { return error };
     let mut message = message
@@ -296,7 +298,7 @@ impl Session {
             return Ok(Switched::Not(reason.to_owned()));
         }
         if checked.removed.iter().any(|name| name == node) && !self.is_due_for_fencing(node)? {
-            let reason = "its host may serve in another cluster by now";
+            let reason = "its host may belong to another cluster by now";
             return Ok(Switched::Not(reason.to_owned()));
         }
         self.report_step(Progress::Action(format!("Fencing {node}...")));

@@ -15,20 +15,20 @@ pub enum ResourceError {
     AlreadyOnNode { id: String, node: String, promoted: bool },
     /// A dry run shows that the move would only stop the resource. Nothing was changed.
     #[error(
-        "Unable to move resource '{id}': {} ('pcs resource explain {id}' says why)",
+        "Unable to move resource '{id}': {} ('pcs resource explain {id}' shows the reason)",
         obstacle(node.as_deref(), *promoted)
     )]
     NoDestination { id: String, node: Option<String>, promoted: bool },
-    #[error("Unable to move resource '{0}'; {location} ('pcs resource explain {0}' says why)", location.resource)]
+    #[error("Unable to move resource '{0}'; {location} ('pcs resource explain {0}' shows the reason)", location.resource)]
     NotMoved { location: Location },
     #[error("unable to find a resource/clone/group: {}", ids.join(", "))]
     RelocateUnknown { ids: Vec<String>, similar: Vec<String> },
-    #[error("not on their optimal nodes: {}; 'pcs resource explain' says why", quoted(ids))]
+    #[error("not on their optimal nodes: {}; 'pcs resource explain' shows the reason", quoted(ids))]
     NotRelocated { ids: Vec<String> },
     /// The resource was active on a node that is lost and not fenced yet.
     #[error(
-        "resource '{id}' was running on node '{node}', which is lost: nobody knows whether it \
-         still runs there, and it starts elsewhere only when '{node}' is fenced"
+        "resource '{id}' was running on node '{node}', which is lost. The resource may still run \
+         there, so it starts elsewhere only when '{node}' is fenced"
     )]
     OnLostNode { id: String, node: String },
 
@@ -40,15 +40,12 @@ pub enum ResourceError {
         kind.noun(), plural(ids), quoted(ids), kind.command()
     )]
     DeleteOtherKind { kind: Kind, ids: Vec<String> },
-    #[error(
-        "Cannot remove resources that are not stopped: {}, use --force to override",
-        quoted(ids)
-    )]
+    #[error("Cannot remove resources that are not stopped: {}", quoted(ids))]
     StillActive { ids: Vec<String> },
     /// The resources are active, and the cluster would not stop them. Nothing was changed.
     #[error(
         "Cannot remove resources that are not stopped: {}. The cluster does not stop them while \
-         they are unmanaged or in maintenance, use --force to override",
+         they are unmanaged or in maintenance",
         quoted(ids)
     )]
     DeleteUnmanaged { ids: Vec<String> },
@@ -61,7 +58,8 @@ pub enum ResourceError {
     #[error("Error performing operation: Resource '{id}' does not exist")]
     RestartUnknown { id: String, similar: Option<String> },
     #[error(
-        "can only restart on a specific node if the resource is a clone or bundle, '{id}' is none"
+        "can only restart on a specific node if the resource is a clone or bundle, '{id}' is \
+         neither"
     )]
     NotReplicated { id: String },
     #[error(
@@ -72,12 +70,14 @@ pub enum ResourceError {
     )]
     NotActive { id: String, node: Option<String> },
     #[error(
-        "Unable to restart '{id}': '{primitive}' could not be stopped on {}; 'pcs resource explain {primitive}' says why",
+        "Unable to restart '{id}': '{primitive}' could not be stopped on {}; 'pcs resource \
+         explain {primitive}' shows the reason",
         quoted(nodes)
     )]
     NotStopped { id: String, primitive: String, nodes: Vec<String> },
     #[error(
-        "'{id}' was stopped, and '{primitive}' did not start again everywhere; 'pcs resource explain {primitive}' says why"
+        "'{id}' was stopped, and '{primitive}' did not start again everywhere; 'pcs resource \
+         explain {primitive}' shows the reason"
     )]
     NotRestarted { id: String, primitive: String },
 

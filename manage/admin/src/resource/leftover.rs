@@ -46,7 +46,7 @@ impl Leftover {
             ExitCode::Quorum => "the cluster has no quorum".to_owned(),
             ExitCode::NoDc => "the cluster is electing a DC or waits for a fencing".to_owned(),
             ExitCode::TempFail => "the cluster accepts no changes at present".to_owned(),
-            ExitCode::Old => "another change came first".to_owned(),
+            ExitCode::Old => "another client changed the configuration first".to_owned(),
             ExitCode::IoErr => "the change could not be stored".to_owned(),
             _ => cause.plain_text().trim_end_matches('.').to_owned(),
         };

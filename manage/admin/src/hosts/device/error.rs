@@ -26,8 +26,8 @@ pub enum DeviceError {
     Invalid(String),
     /// The change could cost the members their quorum, because these nodes are missing.
     #[error(
-        "Without {}, the running nodes could lose quorum by this change. Start the missing nodes \
-         first, or use --force to override",
+        "Without {}, the running nodes could lose quorum because of this change. Start the \
+         missing nodes first",
         quoted(missing)
     )]
     QuorumLoss { missing: Vec<String> },
@@ -35,7 +35,7 @@ pub enum DeviceError {
     /// whole cluster.
     #[error(
         "The quorum device on '{host}', port {port}, cannot be used{}: {failure}. Nothing was \
-         changed. {}, or use --force to override",
+         changed. {}",
         if nodes.is_empty() { String::new() } else { format!(" from {}", quoted(nodes)) },
         advice(failure)
     )]

@@ -80,7 +80,7 @@ impl fmt::Display for DeviceProgress {
                 match (&status.failure, status.vote) {
                     (Some(failure), _) => write!(f, "{failure}")?,
                     (None, Some(DeviceVote::Denied)) => f.write_str("it denies its vote")?,
-                    (None, _) => f.write_str("it has not answered yet")?,
+                    (None, _) => f.write_str("it has not responded yet")?,
                 }
                 f.write_str(". The node keeps trying; see 'pcs status'")
             }
