@@ -343,6 +343,20 @@ fn an_error_names_its_field() {
             (json!({"action": "node.standby", "node": "ser9"}), "node", false),
             (json!({"action": "host.authenticate", "host": "a;b", "password": "x"}), "host", false),
             (json!({"action": "cluster.apply", "configuration": "<cib"}), "configuration", false),
+            (json!({"action": "fencing.delete_level", "level": 1}), "target", false),
+            (json!({"action": "fencing.clear_levels"}), "target", false),
+            (json!({"action": "resource.refresh"}), "resource", false),
+            (json!({"action": "node.standby"}), "node", false),
+            (
+                json!({"action": "fencing.add_level", "level": 1, "target": "x%y", "devices": ["a"]}),
+                "target",
+                false,
+            ),
+            (
+                json!({"action": "alert.update_recipient", "id": "r", "value": "https://me:******@example.org"}),
+                "value",
+                false,
+            ),
             (location("ser1", "much"), "score", false),
             (director("10.0.0.999:80", "10.0.0.11"), "addresses", false),
             (director("10.0.0.100:80", "10.0.0.999"), "servers", false),
@@ -393,6 +407,27 @@ fn a_secret_is_never_shown_and_its_mask_keeps_it() {
         apply(&home, json!({"action": "cluster.apply", "configuration": export})).unwrap();
         assert_eq!(configuration(&home), before);
     });
+}
+
+#[test]
+fn the_plan_of_a_ticket_shows_the_resources_that_stop() {
+    let home = TestDir::new();
+    let running = r#"<node_state id="1" uname="ser1" in_ccm="true" crmd="online" join="member" expected="member">
+        <lrm id="1"><lrm_resources><lrm_resource id="a" class="ocf" provider="test" type="Address">
+        <lrm_rsc_op id="a_last_0" operation="start" call-id="1" rc-code="0" op-status="0" interval="0"/>
+        </lrm_resource></lrm_resources></lrm></node_state><tickets><ticket_state id="t" granted="true"/></tickets>"#;
+    home.pcs("resource create a ocf:test:Address ip=10.0.0.1");
+    home.pcs("constraint ticket add t a");
+    home.write(
+        "cib.xml",
+        &home.document().replace("<status/>", &format!("<status>{running}</status>")),
+    );
+    let standby = |ticket: &str| plan(&home, json!({"action": "ticket.standby", "ticket": ticket}));
+    let (before, steps) = (home.document(), standby("t").unwrap().plan.steps);
+    let mut actions = steps.iter().flat_map(|step| &step.actions);
+    assert!(actions.any(|one| one.subject == "a" && one.verb == "Stop"), "{steps:?}");
+    assert_eq!(home.document(), before);
+    assert!(standby("other").is_err());
 }
 
 #[test]

@@ -117,7 +117,12 @@ impl Action {
         match self {
             Self::NodeFence(action) => Some(&action.node),
             Self::NodeConfirmOff(action) => Some(&action.node),
-            Self::NodeRemove(action) => action.node.first().map(String::as_str),
+            Self::NodeRemove(action) => {
+                Some(if let [one] = &*action.node { one } else { "remove" })
+            }
+            Self::TicketGrant(action) => Some(&action.ticket),
+            Self::TicketRevoke(action) => Some(&action.ticket),
+            Self::ExpectedVotes(_) => Some("votes"),
             Self::ClusterDestroy(action) => Some(&action.name),
             Self::QuorumUnblock(_) => Some("unblock"),
             Self::QuorumRecover(_) => Some("recover"),

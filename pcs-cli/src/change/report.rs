@@ -41,7 +41,7 @@ pub(super) fn print(
         (Action::ResourceCleanup(ResourceCleanup { resource, node, .. }), _) => {
             forgotten("Cleaned up", resource, node)
         }
-        (Action::ResourceRefresh(ResourceRefresh { resource, node }), _) => {
+        (Action::ResourceRefresh(ResourceRefresh { resource, node, .. }), _) => {
             forgotten("Refreshed", resource, node)
         }
         (Action::FenceHistoryCleanup(cleanup), _) => {

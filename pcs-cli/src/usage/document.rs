@@ -24,7 +24,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("resource", "explain", "[<id>] [--at <time> | --xml <file>] [--node-up <nodes>] [--node-down <nodes>] [--node <node>] [--output-format=text|json]", "Explain the placement of a resource and the score of each node; also for a past decision, or as if nodes had joined or left"),
     ("resource", "defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of resources"),
     ("resource", "op defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of operations"),
-    ("resource", "relations", "<id> [--full] [--output-format=json|text]", "Show what a resource has to do with others"),
+    ("resource", "relations", "<id> [--full] [--output-format=json|text]", "Show the relations of a resource to other resources"),
     ("stonith", "status", "[<id>] [node=<node>] [--hide-inactive] [--output-format=json|text]", "Show the state of fence devices"),
     ("stonith", "config", "[<id>...] [--show-secrets] [--output-format=cmd|json|text]", "Show the configuration"),
     ("stonith", "list", "[<filter>] [--nodesc] [--output-format=json|text]", "List the fence agents that are installed"),

@@ -7,14 +7,14 @@ use crate::usage::Row;
 /// `(top-level command, subcommand, arguments, description)`.
 #[rustfmt::skip]
 pub(crate) const COMMANDS: &[Row] = &[
-    ("resource", "agent test", "<agent or its file> [-o <name>=<value>]... [--full] [--output-format=json|text]", "Test whether an agent keeps the rules of OCF, on a host of its own that is gone afterwards; names the broken rule and the line of the script"),
+    ("resource", "agent test", "<agent or its file> [-o <name>=<value>]... [--full] [--output-format=json|text]", "Test in a temporary sandbox whether an agent follows the OCF rules; reports the broken rule and the line of the script"),
     ("resource", "agent run", "<id> <action> [--as-cluster] [--full]", "Run an action of a resource's agent here, outside the cluster; with --as-cluster in exactly the environment that the cluster gives it"),
     ("resource", "debug-start", "<id> [--full] [--force]", "Start a resource here, outside the cluster"),
     ("resource", "debug-stop", "<id> [--full]", "Stop a resource here, outside the cluster"),
     ("resource", "debug-promote", "<id> [--full] [--force]", "Promote a resource here, outside the cluster"),
     ("resource", "debug-demote", "<id> [--full] [--force]", "Demote a resource here, outside the cluster"),
-    ("resource", "debug-monitor", "<id> [--full]", "Look here whether a resource runs"),
-    ("cluster", "kill", "", "End the cluster's daemons here at once (kill -9); to stop the cluster, see 'stop'"),
+    ("resource", "debug-monitor", "<id> [--full]", "Monitor a resource here, outside the cluster"),
+    ("cluster", "kill", "", "Kill the cluster's daemons on this host (kill -9); to stop the cluster, see 'stop'"),
     ("cluster", "auth", "[-u <user>] [-p <password>]", "Authenticate the nodes of the cluster to each other"),
     ("cluster", "status", "", "Show the cluster without its resources"),
     ("cluster", "node", "add | remove | clear | add-remote | add-guest ...", "Manage the nodes of the cluster"),

@@ -138,6 +138,7 @@ fn parse_old_auth(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
     if input.has("-f") {
         input.refuse(&["--force", "--local", "--name", "-f"], false)?;
     }
+    input.refuse(&["--if-version", "--plan"], false)?;
     input.deprecated(
         "'pcs cluster auth NODE...' is deprecated, use 'pcs host auth NODE...' instead",
     );
@@ -219,6 +220,11 @@ pub struct ClusterSetup {
 }
 
 impl ClusterSetup {
+    /// Returns `true` if the action sets nothing but the name and the nodes, and starts the cluster.
+    pub fn is_plain(&self) -> bool {
+        *self == Self { name: self.name.clone(), nodes: self.nodes.clone(), ..Self::default() }
+    }
+
     pub fn settings(&self) -> Setup {
         let node = |name: &String| NewNode {
             name: name.clone(),

@@ -95,10 +95,21 @@ fn parse_selection(input: &Input<'_>, words: &[String]) -> Parsed<FenceLevelClea
         return fail(format!("Missing value after {}", bare.join(" and ")));
     }
     targets.iter().try_for_each(|target| Target::parse(target).map(drop))?;
-    Ok(FenceLevelClear { target: targets.pop(), devices: sections.flat("stonith") })
+    Ok(FenceLevelClear {
+        target: targets.pop(),
+        devices: sections.flat("stonith"),
+        all: words.is_empty(),
+    })
 }
 
-fn with_selection(line: CommandLine, target: &Option<String>, devices: &[String]) -> CommandLine {
+fn with_selection(
+    line: CommandLine,
+    target: &Option<String>,
+    devices: &[String],
+    all: bool,
+) -> CommandLine {
+    let is_clear = all == (target.is_none() && devices.is_empty());
+    let line = line.require(is_clear, "target", "Give either a target or devices, or 'all'.");
     let line = target.iter().fold(line.reserving(&KEYWORDS), |line, target| {
         line.keyword("target").text("target", target)
     });
@@ -126,12 +137,15 @@ pub struct FenceLevelDelete {
     pub target: Option<String>,
     #[serde(default)]
     pub devices: Vec<String>,
+    /// `true` to delete the level of all targets. It is required without a target and devices.
+    #[serde(default)]
+    pub all: bool,
 }
 
 fn parse_delete(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
     let (level, rest) = input.first(words)?;
-    let FenceLevelClear { target, devices } = parse_selection(input, rest)?;
-    Ok(FenceLevelDelete { level: Level(level), target, devices }.into())
+    let FenceLevelClear { target, devices, all } = parse_selection(input, rest)?;
+    Ok(FenceLevelDelete { level: Level(level), target, devices, all }.into())
 }
 
 impl Definition for FenceLevelDelete {
@@ -144,6 +158,7 @@ impl Definition for FenceLevelDelete {
             pcs("stonith level delete").keyword(&self.level.0),
             &self.target,
             &self.devices,
+            self.all,
         )
     }
 
@@ -159,6 +174,9 @@ pub struct FenceLevelClear {
     pub target: Option<String>,
     #[serde(default)]
     pub devices: Vec<String>,
+    /// `true` to delete all levels. It is required without a target and devices.
+    #[serde(default)]
+    pub all: bool,
 }
 
 fn parse_clear(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
@@ -184,7 +202,7 @@ impl Definition for FenceLevelClear {
             "devices",
             "Give a target or devices, not both.",
         );
-        with_selection(line, &self.target, &self.devices)
+        with_selection(line, &self.target, &self.devices, self.all)
     }
 
     fn edit(&self, env: &mut Environment<'_>, _: bool) -> Outcome {

@@ -357,11 +357,11 @@ fn parse_cleanup(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
 
 impl Definition for ResourceCleanup {
     fn title(&self) -> String {
+        let kind = self.operation.as_ref().map(|name| format!("{name} ")).unwrap_or_default();
+        let on = title::on(self.node.as_ref());
         match &self.resource {
-            Some(resource) => {
-                format!("Forget the failures of {resource}{}", title::on(self.node.as_ref()))
-            }
-            None => format!("Forget all failures{}", title::on(self.node.as_ref())),
+            Some(resource) => format!("Forget the {kind}failures of {resource}{on}"),
+            None => format!("Forget all {kind}failures{on}"),
         }
     }
 
@@ -380,11 +380,14 @@ impl Definition for ResourceCleanup {
 pub struct ResourceRefresh {
     pub resource: Option<String>,
     pub node: Option<String>,
+    /// `true` for all resources. It is required without a resource.
+    #[serde(default)]
+    pub all: bool,
 }
 
 fn parse_refresh(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
     let FailureFilter { resource, node, .. } = parse_filter(input, words)?;
-    Ok(ResourceRefresh { resource, node }.into())
+    Ok(ResourceRefresh { all: resource.is_none(), resource, node }.into())
 }
 
 impl Definition for ResourceRefresh {
@@ -397,6 +400,11 @@ impl Definition for ResourceRefresh {
     }
 
     fn print(&self, cib: &Element) -> CommandLine {
-        forget(cib, "refresh", &self.resource, &self.node)
+        let line = forget(cib, "refresh", &self.resource, &self.node);
+        line.require(
+            self.all == self.resource.is_none(),
+            "resource",
+            "Give either a resource or 'all'.",
+        )
     }
 }

@@ -111,13 +111,12 @@ impl Session {
         match action {
             Action::NodeFence(fence) => self.announce(format!("Fencing {}", fence.node)),
             Action::FenceDeviceTest(test) => self.announce(format!("Testing {}", test.device)),
-            Action::ClusterSetup(setup) if self.has_cluster(&setup.name, &setup.nodes) => {
+            Action::ClusterSetup(setup)
+                if setup.is_plain() && self.has_cluster(&setup.name, &setup.nodes) =>
+            {
                 self.announce(format!("The cluster {} exists already", setup.name));
-                let enable = (!setup.no_enable).then(|| ClusterEnable::default().into());
-                let start = (!setup.no_start).then(|| ClusterStart::default().into());
-                for step in enable.iter().chain(&start) {
-                    self.perform(step, modifiers)?;
-                }
+                self.perform(&ClusterEnable::default().into(), modifiers)?;
+                self.perform(&ClusterStart::default().into(), modifiers)?;
                 return self.await_election();
             }
             _ => {}

@@ -105,11 +105,14 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
         Action::FenceHistoryCleanup(action::FenceHistoryCleanup { node, .. }) => {
             format!("The past fencings of {} leave the fencing history.", names(node, "nodes"))
         }
-        Action::ResourceCleanup(action::ResourceCleanup { resource, node, .. }) => format!(
-            "The cluster forgets the failures of {} on {}.",
-            names(resource, "resources"),
-            names(node, "nodes")
-        ),
+        Action::ResourceCleanup(action::ResourceCleanup { resource, node, operation, .. }) => {
+            format!(
+                "The cluster forgets the {}failures of {} on {}.",
+                operation.as_ref().map(|name| format!("{name} ")).unwrap_or_default(),
+                names(resource, "resources"),
+                names(node, "nodes")
+            )
+        }
         Action::ResourceRefresh(action::ResourceRefresh { resource, node, .. }) => {
             format!(
                 "The cluster probes {} again on {}.",
@@ -123,7 +126,7 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
         Action::SbdDisable(_) => "SBD ends after the whole cluster has been stopped and started \
              again. A node without another fence device can then not be fenced."
             .to_owned(),
-        _ => return of_request(action).into_iter().collect(),
+        _ => return of_request(action, force).into_iter().collect(),
     }];
     match action {
         Action::ClusterSetup(action::ClusterSetup { nodes, .. }) if force => {
@@ -150,7 +153,7 @@ fn forced_deletion(id: &str) -> String {
 }
 
 /// Returns the sentence for an action on remote nodes, tickets or corosync.conf.
-fn of_request(action: &Action) -> Option<String> {
+fn of_request(action: &Action, force: bool) -> Option<String> {
     Some(match action {
         Action::RemoteAdd(action::RemoteAdd { node, .. })
         | Action::GuestAdd(action::GuestAdd { node, .. }) => {
@@ -194,6 +197,11 @@ fn of_request(action: &Action) -> Option<String> {
             "Quorum is computed from {} votes. Without quorum, the missing nodes are fenced first.",
             expected.votes
         ),
+        Action::FenceDisksUpdate(update) if force => format!(
+            "The nodes are unfenced on the new disks of {}. A node whose pcsd does not respond is \
+             unfenced later, which restarts its resources.",
+            update.device
+        ),
         Action::FenceDisksUpdate(update) => {
             format!(
                 "The nodes are unfenced on the new disks of {}. No resource restarts.",
@@ -210,6 +218,12 @@ fn of_request(action: &Action) -> Option<String> {
                 rename.node, rename.new_name
             )
         }
+        Action::FenceLevelClear(clear) if clear.all => {
+            "All fencing levels are deleted. Any device that can fence a node may then be used."
+                .to_owned()
+        }
+        // These change corosync.conf.
+        _ if action.class() == action::Class::Hosts => format!("{}, on all nodes.", action.title()),
         _ => return None,
     })
 }

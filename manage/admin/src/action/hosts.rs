@@ -79,59 +79,88 @@ impl Session {
 
     /// Performs an action that changes corosync.conf on all nodes.
     fn edit_corosync_conf(&mut self, action: &Action, modifiers: &Modifiers) -> Result {
-        type Edit<'a> = &'a dyn Fn(&mut Document, &mut Vec<Report>) -> Outcome;
         let &Modifiers { force, offline, .. } = modifiers;
-        let conf = |session: &mut Self, edit: Edit<'_>| session.change_corosync_conf(offline, edit);
-        let links = |session: &mut Self, edit: Edit<'_>| session.change_links(force, offline, edit);
-        let device =
-            |session: &mut Self, change| session.change_quorum_device(&change, force, offline);
+        let result = match ConfEdit::of(action, force)? {
+            ConfEdit::Options(edit) => self.change_corosync_conf(offline, edit),
+            ConfEdit::Links(edit) => self.change_links(force, offline, edit),
+            ConfEdit::Device(change) => self.change_quorum_device(&change, force, offline),
+            ConfEdit::Name(name) => self.rename_cluster(name, force, offline),
+        };
+        result.map(drop)
+    }
+
+    /// Checks the values of an action that changes corosync.conf, without asking any host.
+    pub(super) fn check_conf_edit(&self, action: &Action, force: bool) -> Result {
+        let (edit, mut conf) =
+            (ConfEdit::of(action, force)?, self.host().corosync_conf()?.document);
+        self.validate(|reports| match edit {
+            ConfEdit::Options(edit) | ConfEdit::Links(edit) => edit(&mut conf, reports),
+            ConfEdit::Device(change) => change.apply(&mut conf, reports),
+            ConfEdit::Name(_) => Ok(()),
+        })
+    }
+}
+
+type Edit<'a> = Box<dyn Fn(&mut Document, &mut Vec<Report>) -> Outcome + 'a>;
+
+/// A change of corosync.conf, by the procedure that takes it to the nodes.
+enum ConfEdit<'a> {
+    Options(Edit<'a>),
+    Links(Edit<'a>),
+    Device(DeviceChange),
+    Name(&'a str),
+}
+
+impl<'a> ConfEdit<'a> {
+    fn of(action: &'a Action, force: bool) -> Result<Self> {
         let by_node = |addresses: &Options| addresses.iter().cloned().collect();
-        let result = match action {
-            Action::ClusterRename(rename) => self.rename_cluster(&rename.name, force, offline),
+        Ok(match action {
+            Action::ClusterRename(rename) => Self::Name(&rename.name),
             Action::UuidGenerate(_) => {
                 let uuid = new_uuid()?;
-                conf(self, &|conf, reports| config::set_uuid(conf, &uuid, force, reports))
+                Self::Options(Box::new(move |conf, reports| {
+                    config::set_uuid(conf, &uuid, force, reports)
+                }))
             }
             Action::CorosyncUpdate(update) => {
                 let all = [&update.transport, &update.compression, &update.crypto, &update.totem];
                 let [transport, compression, crypto, totem] = all.map(Options::sorted);
                 let update = ConfigUpdate { transport, compression, crypto, totem };
-                conf(self, &|conf, reports| config::update(conf, &update, reports))
+                Self::Options(Box::new(move |conf, reports| config::update(conf, &update, reports)))
             }
-            Action::QuorumUpdate(update) => conf(self, &|conf, reports| {
+            Action::QuorumUpdate(update) => Self::Options(Box::new(|conf, reports| {
                 config::update_quorum(conf, &update.options.sorted(), reports)
-            }),
-            Action::LinkAdd(add) => links(self, &|conf, reports| {
+            })),
+            Action::LinkAdd(add) => Self::Links(Box::new(move |conf, reports| {
                 members::add_link(conf, &by_node(&add.addresses), &add.options.sorted(), reports)
-            }),
-            Action::LinkUpdate(update) => links(self, &|conf, reports| {
+            })),
+            Action::LinkUpdate(update) => Self::Links(Box::new(move |conf, reports| {
                 let (addresses, options) = (by_node(&update.addresses), update.options.sorted());
                 members::update_link(conf, &update.link, &addresses, &options, reports)
-            }),
-            Action::LinkRemove(remove) => {
-                links(self, &|conf, reports| members::remove_links(conf, &remove.link, reports))
-            }
+            })),
+            Action::LinkRemove(remove) => Self::Links(Box::new(|conf, reports| {
+                members::remove_links(conf, &remove.link, reports)
+            })),
             Action::QuorumDeviceAdd(add) => {
                 let request =
                     device_request([&add.options, &add.model_options, &add.heuristics], force);
-                device(
-                    self,
-                    DeviceChange::Add(DeviceRequest { model: add.model.clone(), ..request }),
-                )
+                Self::Device(DeviceChange::Add(DeviceRequest {
+                    model: add.model.clone(),
+                    ..request
+                }))
             }
             Action::QuorumDeviceUpdate(QuorumDeviceUpdate {
                 options,
                 model_options,
                 heuristics,
-            }) => device(
-                self,
-                DeviceChange::Update(device_request([options, model_options, heuristics], force)),
-            ),
-            Action::QuorumDeviceRemove(_) => device(self, DeviceChange::Remove),
-            Action::HeuristicsRemove(_) => device(self, DeviceChange::RemoveHeuristics),
+            }) => Self::Device(DeviceChange::Update(device_request(
+                [options, model_options, heuristics],
+                force,
+            ))),
+            Action::QuorumDeviceRemove(_) => Self::Device(DeviceChange::Remove),
+            Action::HeuristicsRemove(_) => Self::Device(DeviceChange::RemoveHeuristics),
             _ => unreachable!("only an action of the class `Hosts` is passed here"),
-        };
-        result.map(drop)
+        })
     }
 }
 

@@ -119,7 +119,7 @@ impl Session {
                 })?;
             }
             Action::ResourceRefresh(refresh) => {
-                let ResourceRefresh { resource, node } = refresh.clone();
+                let ResourceRefresh { resource, node, .. } = refresh.clone();
                 self.clean_up(&CleanupRequest {
                     resource,
                     node,
@@ -128,8 +128,7 @@ impl Session {
                 })?;
             }
             Action::FenceDeviceTest(test) => self.test_fence_device(&test.device)?,
-            // The remaining actions have no simulation. A plan describes them in `effects`.
-            _ if self.is_dry_run() => {}
+            Action::FenceHistoryCleanup(_) if self.is_dry_run() => {}
             _ => self.send_request(action, modifiers)?,
         }
         Ok(Done::Plain)

@@ -101,7 +101,9 @@ impl Planner {
         let has_cib = session.dry_run().is_some_and(|dry_run| dry_run.cib().is_some());
         let modifiers = &modifiers(action, self.force);
         match (action, action.class()) {
-            (Action::ClusterSetup(setup), _) if session.has_cluster(&setup.name, &setup.nodes) => {
+            (Action::ClusterSetup(setup), _)
+                if setup.is_plain() && session.has_cluster(&setup.name, &setup.nodes) =>
+            {
                 self.effects.push(format!(
                     "The cluster {} exists already, and is kept. It starts now and at each boot.",
                     setup.name

@@ -58,7 +58,10 @@ impl Session {
             | Action::SbdDisable(_) => drop(self.check_members(action, modifiers, planned)?),
             // The remaining actions change corosync.conf. Their dry run needs the tokens now.
             _ if planned.is_empty() => drop(self.perform(action, modifiers)?),
-            _ => self.require_tokens(&[], planned)?,
+            _ => {
+                self.check_conf_edit(action, modifiers.force)?;
+                self.require_tokens(&[], planned)?;
+            }
         }
         match action {
             Action::NodeAdd(add) if has_cib && !add.no_start => {

@@ -8,7 +8,13 @@ use status::problem::Remedy;
 /// There is none for a command that only reads, that must run on a certain node, that needs a
 /// password or an override, or that changes something that no action changes.
 pub fn of_remedy(remedy: &Remedy) -> Option<Action> {
-    let (action, arguments) = action::syntax::parse_line(&remedy.command, None)?;
+    let (mut action, arguments) = action::syntax::parse_line(&remedy.command, None)?;
+    // As in the page's forms, the agent validates new parameters.
+    match &mut action {
+        Action::ResourceCreate(create) => create.skip_validation = false,
+        Action::ResourceUpdate(update) => update.skip_validation = update.parameters.is_empty(),
+        _ => {}
+    }
     let needs_terminal = match &action {
         // `--force` only skips the prompt, and the page has its own.
         Action::NodeConfirmOff(_) => false,

@@ -31,14 +31,8 @@ impl Secrets {
             secrets.learn_agents(session, action);
         }
         for action in actions {
-            let is_recipient =
-                matches!(action, Action::RecipientAdd(_) | Action::RecipientUpdate(_));
             for value in values::of(action) {
-                let name = match value.is_option {
-                    true => value.field.as_str(),
-                    false if is_recipient && value.field == "value" => "recipient",
-                    false => "",
-                };
+                let name = secret_name(action, &value);
                 secrets.scrubber.learn(name, &value.text, secrets.private.contains(name));
             }
             if let Action::ClusterApply(apply) = action
@@ -109,6 +103,16 @@ impl Observer for Filter {
     }
 }
 
+/// Returns the name by which `model::secret` judges a value. It is empty for one without a name.
+fn secret_name<'v>(action: &Action, value: &'v values::Value) -> &'v str {
+    let is_recipient = matches!(action, Action::RecipientAdd(_) | Action::RecipientUpdate(_));
+    match value.is_option {
+        true => &value.field,
+        false if is_recipient && value.field == "value" => "recipient",
+        false => "",
+    }
+}
+
 /// Returns `true` if `value` has a mask in the place of each of its secrets.
 fn is_masked(name: &str, value: &str) -> bool {
     let masks_again = || secret::mask(name, &value.replace(MASK, "secret"), false) == value;
@@ -137,7 +141,11 @@ pub(super) fn drop_masks(action: &mut Action, cib: &Element) -> Result<(), Actio
                 && present.any(|old| value == MASK || secret::mask(name, old, false) == *value))
         });
     }
-    match values::of(action).iter().find(|one| one.is_option && is_masked(&one.field, &one.text)) {
+    let is_placeholder = |one: &&values::Value| match secret_name(action, one) {
+        "" => false,
+        name => is_masked(name, &one.text),
+    };
+    match values::of(action).iter().find(is_placeholder) {
         Some(value) => Err(placeholder_error(&value.field, &value.field)),
         None => Ok(()),
     }

@@ -39,8 +39,11 @@ impl Session {
         ticket: &str,
         site: Option<&str>,
     ) -> Result {
-        instance.read()?;
+        let config = instance.read()?;
         check_name(ticket)?;
+        if self.is_dry_run() {
+            return self.simulate_request(instance, &config, request, ticket, site);
+        }
         let site = match site {
             Some(site) => site.to_owned(),
             None if !self.is_running()? => return Err(BoothError::NoLocalSite.into()),
@@ -65,6 +68,30 @@ impl Session {
             }
         }
         Ok(())
+    }
+
+    /// Simulates what a request to booth would do to this site.
+    fn simulate_request(
+        &mut self,
+        instance: &Instance,
+        config: &pcs::booth::Config,
+        request: TicketRequest,
+        ticket: &str,
+        site: Option<&str>,
+    ) -> Result {
+        if !config.has_ticket(ticket) {
+            return Err(unknown(ticket));
+        }
+        let own = pcs::booth::address(&self.configuration()?, &instance.resource_parameter());
+        let site = site.or(own.as_deref()).ok_or(BoothError::NoLocalSite)?;
+        let is_granted = request == TicketRequest::Grant;
+        if is_granted && own.as_deref() != Some(site) {
+            return Ok(());
+        }
+        self.edit_ticket(&TicketEdit::setting(
+            ticket,
+            &[(model::ticket::GRANTED, &is_granted.to_string())],
+        ))
     }
 
     /// Begins or ends the standby of a ticket on this site. In standby, the resources of the ticket
@@ -101,7 +128,8 @@ impl Session {
 
     fn edit_ticket(&mut self, edit: &TicketEdit) -> Result {
         if self.is_dry_run() {
-            return Err(crate::hosts::HostsError::DryRun.into());
+            let (now, _) = status::clock::scheduler();
+            return self.simulate_event(|cib| cib::tickets::apply(cib, edit, now));
         }
         self.invalidate_cache();
         match self.cluster()?.change_ticket(edit).map_err(Error::Commit)? {

@@ -14,30 +14,12 @@ use status::clock;
 use wire::tools::AttributeRequest;
 use wire::tools::attribute_request::Verb;
 
-use super::Offline;
+use super::{DisksError, Offline};
 use crate::{Error, Result, Session};
 
 /// The node attributes that record the device parameters used for unfencing: a digest of all
 /// parameters, and a digest of the non-secret ones.
 const DIGEST_ATTRIBUTES: [&str; 2] = ["#digests-all", "#digests-secure"];
-
-/// The reason why the disks of a fence device cannot be changed.
-#[derive(Clone, Debug, thiserror::Error)]
-pub enum DisksError {
-    #[error("Fence device '{0}' does not exist")]
-    Unknown(String),
-    #[error("'{0}' is not a fence device")]
-    NotFenceDevice(String),
-    #[error(
-        "Fence device '{0}' is disabled, so no node depends on it; change its disks with 'pcs \
-         stonith update {0} {PARAMETER}=...'"
-    )]
-    Disabled(String),
-    #[error("Fence device '{id}' is of type '{agent}'; only {} have disks", AGENTS.join(" and "))]
-    OtherAgent { id: String, agent: String },
-    #[error("Fence device '{0}' needs at least one disk")]
-    NoDisk(String),
-}
 
 impl Session {
     /// Changes the disks of a fence device.
@@ -56,6 +38,10 @@ impl Session {
         let parameters = vec![(PARAMETER.to_owned(), disks.all.join(","))];
         let update = update::Request { id, parameters, ..update::Request::default() };
         let (after, ()) = self.evaluate(before.clone(), |env| update::update(env, &update))?;
+        if self.is_dry_run() {
+            // A simulation would lack the new digests, and so show restarts that do not happen.
+            return Ok(());
+        }
         let mut nodes: Vec<String> =
             self.unfenced(DIGEST_ATTRIBUTES[0])?.into_iter().map(|(node, _)| node).collect();
         if !disks.new.is_empty() {

@@ -12,6 +12,7 @@ mod checks;
 mod conf;
 mod device;
 mod disks;
+mod disks_error;
 mod error;
 mod external;
 mod failure;
@@ -42,7 +43,7 @@ pub use conf::ConfChange;
 pub use device::{
     DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,
 };
-pub use disks::DisksError;
+pub use disks_error::DisksError;
 pub use error::HostsError;
 pub use external::ProgramError;
 pub(crate) use external::run_program;

@@ -41,7 +41,7 @@ fn item(context: &Context, problem: &Problem) -> Markup {
             (state.label(word))
             div.text {
                 p data-announce[problem.severity > Severity::Notice] { (problem.message) }
-                @if let Some(remedy) = &problem.remedy { (advice(remedy)) }
+                @if let Some(remedy) = &problem.remedy { (advice(context, remedy)) }
             }
             div.buttons {
                 @if let Some(remedy) = &problem.remedy { (remedy_button(context, remedy)) }
@@ -89,13 +89,13 @@ fn with_code(text: &str) -> Markup {
 
 /// Renders alternative remedies, each with its advice and its button.
 pub(crate) fn remedies(context: &Context, remedies: &[Remedy]) -> Markup {
-    html! { @for one in remedies { div.remedy { (remedy_button(context, one)) (advice(one)) } } }
+    html! { @for one in remedies { div.remedy { (remedy_button(context, one)) (advice(context, one)) } } }
 }
 
-/// Renders the advice of a remedy. It includes the command if no button can run it.
-pub(crate) fn advice(remedy: &Remedy) -> Markup {
+/// Renders the advice of a remedy. It includes the command if this user has no button for it.
+pub(crate) fn advice(context: &Context, remedy: &Remedy) -> Markup {
     let needs_shell = !remedy.command.is_empty()
-        && admin::action::of_remedy(remedy).is_none()
+        && admin::action::of_remedy(remedy).is_none_or(|action| context.denial(&action).is_some())
         && page_of(remedy).is_none();
     html! {
         p.advice {

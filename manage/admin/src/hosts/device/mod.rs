@@ -34,7 +34,7 @@ pub enum DeviceChange {
 }
 
 impl DeviceChange {
-    fn apply(&self, conf: &mut Document, reports: &mut Vec<Report>) -> Outcome {
+    pub(crate) fn apply(&self, conf: &mut Document, reports: &mut Vec<Report>) -> Outcome {
         match self {
             Self::Add(request) => device::add(conf, request, reports),
             Self::Update(request) => device::update(conf, request, reports),
