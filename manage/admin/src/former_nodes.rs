@@ -24,6 +24,9 @@ impl Session {
         if let Some(node) = self.cluster()?.info()?.nodes.iter().find(|node| node.name == name) {
             return Err(Error::NotRemoved { node: name.to_owned(), is_member: node.member });
         }
+        if self.is_dry_run() {
+            return Ok(());
+        }
         for (section, element) in [("nodes", "node"), ("status", "node_state")] {
             let xml = Some(cib::Element::new(element).with("uname", name));
             let request = Request::DeleteAll { target: Target::Section(section.to_owned()), xml };

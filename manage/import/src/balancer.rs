@@ -133,7 +133,7 @@ impl VirtualServer {
         plan.at(&self.place);
         if self.servers.is_empty() {
             let text = format!("{} is not imported, because it has no real server", self.address);
-            plan.to_do(&self.place, text);
+            plan.manual_step(&self.place, text);
             return false;
         }
         if self.ip().is_some_and(|ip| !is_ip(ip)) {

@@ -184,7 +184,7 @@ pub fn import(sources: &[Source], facts: &Facts) -> Plan {
             plan.note_no_fencing(&file.place(0));
             if !plan.facts.has_cluster {
                 let text = "create the cluster first: pcs cluster setup NAME NODE NODE";
-                plan.to_do(&file.place(0), text);
+                plan.manual_step(&file.place(0), text);
             }
         }
         plan.at(&file.place(0));

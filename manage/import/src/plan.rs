@@ -226,7 +226,7 @@ impl Plan {
     }
 
     /// Reports something that the user must do or decide.
-    pub(crate) fn to_do(&mut self, place: &SourceLocation, text: impl Into<String>) {
+    pub(crate) fn manual_step(&mut self, place: &SourceLocation, text: impl Into<String>) {
         self.remark(RemarkKind::Todo, place, text);
     }
 
@@ -329,7 +329,7 @@ impl Plan {
             };
             let (id, place) = &cause;
             let text = format!("when '{id}' exists, run: {}", step.command_line());
-            self.to_do(place, text);
+            self.manual_step(place, text);
             let group = group.filter(|group| !groups.contains(group));
             for id in step.created_id().map(str::to_owned).into_iter().chain(group) {
                 causes.entry(id).or_insert_with(|| cause.clone());
@@ -382,7 +382,7 @@ impl Plan {
                 },
             );
             let text = "no fence device was configured; add one, then set stonith-enabled=true";
-            self.to_do(&place, text);
+            self.manual_step(&place, text);
         }
         self.remarks.sort();
         self.remarks.dedup();

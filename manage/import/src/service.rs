@@ -108,7 +108,7 @@ pub(crate) fn agent(name: &str, place: &SourceLocation, plan: &mut Plan) -> Stri
         None => "Write its name on this host in the old file and repeat the import".to_owned(),
     };
     let text = format!("this host has no service '{name}'. {advice}");
-    plan.to_do(place, text);
+    plan.manual_step(place, text);
     unit
 }
 

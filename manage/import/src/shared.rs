@@ -105,7 +105,7 @@ pub(crate) fn merge_shared_services(place: &SourceLocation, plan: &mut Plan) {
                      all addresses, and keep its files on each node",
                     join_names(&earlier)
                 );
-                plan.to_do(place, text);
+                plan.manual_step(place, text);
             }
             shared.push((format!("{}-clone", first.id), groups));
         }

@@ -167,10 +167,7 @@ impl Error {
                 | ResourceError::CleanupUnknown { id, .. },
             ) => Culprit::valued("resource", id),
             Self::Resource(ResourceError::UnknownDevice { id }) => Culprit::valued("device", id),
-            Self::Resource(
-                ResourceError::DeleteUnknown { ids, .. }
-                | ResourceError::RelocateUnknown { ids, .. },
-            ) => {
+            Self::Resource(ResourceError::DeleteUnknown { ids, .. }) => {
                 return each("resource", ids);
             }
             Self::Resource(ResourceError::NotReplicated { .. }) => Culprit::named("node"),

@@ -354,10 +354,16 @@ impl Session {
         let info = self.cluster()?.info()?;
         checks::votes(votes, &info).map_err(|why| request.error(&why, ExitCode::Error))?;
         if info.way_back().is_none() && (info.quorate || info.missing_nodes().is_empty()) {
+            if self.is_dry_run() {
+                return Ok(());
+            }
             self.send_recovery(&request)?;
             return self.await_dc(&request);
         }
         let checked = self.check_recovery(request.clone())?;
+        if self.is_dry_run() {
+            return Ok(());
+        }
         let fenced = self.fence_missing(checked)?;
         if let Some(node) = fenced.unfenced.iter().find(|node| !is_confirmed(&info, node)) {
             let why = Refusal::Unconfirmed { node: node.clone() };

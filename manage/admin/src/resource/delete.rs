@@ -1,11 +1,12 @@
 //! Deletes resources after stopping them.
 
 use pcs::Message;
+use pcs::resource::Kind;
 use pcs::resource::{self, delete, enable};
 use status::facts;
 
 use super::leftover::Leftover;
-use super::{Kind, ResourceError, target_roles};
+use super::{ResourceError, target_roles};
 use crate::progress::TemporaryChange;
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 

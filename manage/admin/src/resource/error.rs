@@ -1,9 +1,10 @@
 //! The errors of operations on resources.
 
 use model::ExitCode;
+use pcs::resource::Kind;
 use pcs::text::quoted;
 
-use super::{Kind, Location};
+use super::Location;
 
 /// An error of an operation on resources.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -21,8 +22,6 @@ pub enum ResourceError {
     NoDestination { id: String, node: Option<String>, promoted: bool },
     #[error("Unable to move resource '{0}'; {location} ('pcs resource explain {0}' shows the reason)", location.resource)]
     NotMoved { location: Location },
-    #[error("unable to find a resource/clone/group: {}", ids.join(", "))]
-    RelocateUnknown { ids: Vec<String>, similar: Vec<String> },
     #[error("not on their optimal nodes: {}; 'pcs resource explain' shows the reason", quoted(ids))]
     NotRelocated { ids: Vec<String> },
     /// The resource was active on a node that is lost and not fenced yet.
@@ -93,7 +92,7 @@ impl ResourceError {
             Self::MoveUnknown { similar, .. }
             | Self::CleanupUnknown { similar, .. }
             | Self::RestartUnknown { similar, .. } => similar.as_slice(),
-            Self::DeleteUnknown { similar, .. } | Self::RelocateUnknown { similar, .. } => similar,
+            Self::DeleteUnknown { similar, .. } => similar,
             _ => &[],
         }
     }

@@ -3,9 +3,10 @@
 use std::fmt;
 
 use model::ExitCode;
+use pcs::resource::Kind;
 use pcs::text::quoted;
 
-use super::{Kind, ResourceError};
+use super::ResourceError;
 use crate::Error;
 
 /// A temporary change that is still in effect, with the commands that undo it.

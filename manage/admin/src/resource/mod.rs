@@ -11,7 +11,6 @@ mod relocate;
 mod restart;
 
 use pcs::nvset::Pairs;
-use pcs::resource::Kind;
 use status::facts;
 
 pub(crate) use cleanup::CleanupRequest;

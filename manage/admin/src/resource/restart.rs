@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use cib::Element;
+use pcs::resource::Kind;
 use pcs::resource::{self, enable};
 use status::facts;
 
 use super::leftover::Leftover;
-use super::{Kind, ResourceError, target_roles};
+use super::{ResourceError, target_roles};
 use crate::progress::TemporaryChange;
 use crate::{Progress, Result, Session};
 

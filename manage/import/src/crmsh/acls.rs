@@ -37,7 +37,7 @@ pub(super) fn role(id: &str, object: &Object, plan: &mut Plan) {
             return;
         }
         let (kind, subject) = what.split_once(':').unwrap_or((what, ""));
-        let permission = |scope: &str, target: String| AclPermission::new(&right, scope, &target);
+        let permission = |scope: &str, target: String| AclPermission::new(right, scope, &target);
         let set = |set: &str| {
             let (id, name) = subject.split_once(':').unwrap_or((subject, ""));
             let name =

@@ -209,7 +209,7 @@ fn location(object: &Object, plan: &mut Plan) {
              delete {}",
             quote(id)
         );
-        plan.to_do(&object.place, text);
+        plan.manual_step(&object.place, text);
     }
     let mut words = object.words.iter().skip(1).peekable();
     let subjects = location_subjects(&mut words, object, plan);

@@ -77,7 +77,7 @@ fn unchanged_device(agent: &str, primitive: &Primitive, plan: &mut Plan) -> NewR
              the device"
         )
     };
-    plan.to_do(&primitive.place, text);
+    plan.manual_step(&primitive.place, text);
     // The metadata of a plugin does not declare the plugin's own parameters.
     device.forced_if(primitive.params.iter().any(|(name, _)| !name.starts_with("pcmk_")))
 }

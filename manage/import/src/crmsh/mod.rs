@@ -92,7 +92,7 @@ fn node(object: &Object, plan: &mut Plan) {
             "this is a remote node; set it up with 'pcs cluster node add-remote {}'",
             quote(name)
         );
-        plan.to_do(&object.place, text);
+        plan.manual_step(&object.place, text);
     }
     let mut is_utilization = false;
     for word in words {

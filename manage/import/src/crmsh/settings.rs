@@ -40,7 +40,7 @@ pub(super) fn set(object: &Object, plan: &mut Plan) {
                  create … rule …'",
                 object.kind
             );
-            plan.to_do(&object.place, text);
+            plan.manual_step(&object.place, text);
             return;
         }
         let Some((name, value)) = pair(word) else {

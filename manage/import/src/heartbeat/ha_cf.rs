@@ -339,7 +339,7 @@ impl HaCf {
             "dopd" => plan.skipped(place, "dopd: use DRBD's own fence handlers instead"),
             name => {
                 let text = format!("Heartbeat also ran {name}; create a systemd unit for it");
-                plan.to_do(place, text);
+                plan.manual_step(place, text);
             }
         }
     }
@@ -370,13 +370,13 @@ fn report_unsupported(directive: &str, first: &str, place: &SourceLocation, plan
                  add a third node or a shared disk first: pcs stonith sbd enable watchdog={}",
                 quote(first)
             );
-            plan.to_do(place, text);
+            plan.manual_step(place, text);
         }
         "autojoin" if first == "none" => {}
         "autojoin" => {
             let text = "autojoin is not supported; add each node that is not listed with 'pcs \
                     cluster node add'";
-            plan.to_do(place, text);
+            plan.manual_step(place, text);
         }
         "serial" => plan.skipped(place, "serial: serial links are not supported"),
         _ => plan.skipped(place, format!("{directive}: not supported")),

@@ -40,18 +40,18 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
         if settings.uses_pacemaker {
             let text = "haresources is not imported, because Heartbeat ignored it with 'crm yes'. \
                 Also import the output of 'crm configure show'";
-            plan.to_do(&settings.place, text);
+            plan.manual_step(&settings.place, text);
             let pings = settings.pings.iter().chain(settings.ping_groups.values());
             for place in pings.map(|ping| &ping.place).chain(&settings.deadping) {
                 let text = "these hosts are not pinged, because ha.cf has 'crm yes'; use a clone \
                     of ocf:pacemaker:ping";
-                plan.to_do(place, text);
+                plan.manual_step(place, text);
             }
             return BTreeSet::new();
         }
         set_properties(settings, plan);
         if resources.is_empty() {
-            plan.to_do(
+            plan.manual_step(
                 &settings.place,
                 "import this file together with haresources, which lists the resources",
             );
@@ -73,7 +73,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) -> BTreeSet
             if !plan.facts.has_cluster {
                 let text =
                     "ha.cf is missing, so create the cluster manually with 'pcs cluster setup'";
-                plan.to_do(&file.place(0), text);
+                plan.manual_step(&file.place(0), text);
             }
             plan.note_no_fencing(&file.place(0));
         }

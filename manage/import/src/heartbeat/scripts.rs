@@ -195,7 +195,7 @@ fn create_resource(
                 quote(name),
                 quote(kind)
             );
-            plan.to_do(place, text);
+            plan.manual_step(place, text);
         }
         name if !needs_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
@@ -247,7 +247,7 @@ fn create_with_agent(script: &str, resource: &Resource, group: &str, plan: &mut 
     if script == "LVM" {
         let text = "set system_id_source=uname in lvm.conf on both nodes, so that only one \
                 node can use the volume group";
-        plan.to_do(place, text);
+        plan.manual_step(place, text);
     }
     true
 }
@@ -263,7 +263,7 @@ fn create_directors(
     let file = resource.argument(0).map_or("ldirectord.cf", crate::file::base_name);
     let Some(file) = context.files.iter().find(|known| known.base_name() == file) else {
         let text = format!("the virtual servers are in {file}; also import that file");
-        plan.to_do(place, text);
+        plan.manual_step(place, text);
         return;
     };
     if !context.used.insert(file.name.clone()) {
@@ -306,7 +306,7 @@ fn create_script_resource(name: &str, resource: &Resource, group: &str, plan: &m
     let text = format!(
         "keep the script {path} on all nodes. Its 'status' must print 'running' or 'OK' only on a node where it is started"
     );
-    plan.to_do(&resource.place, text);
+    plan.manual_step(&resource.place, text);
 }
 
 fn drbd(resource: &Resource, plan: &mut Plan) -> Option<String> {

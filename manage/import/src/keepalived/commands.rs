@@ -60,7 +60,7 @@ pub(super) fn read_notify(
             "{}: the script runs as '{}'. If that is an argument, put it in quotes together with the script",
             entry.key, rest[0]
         );
-        plan.to_do(&entry.place, text);
+        plan.manual_step(&entry.place, text);
     }
     all.insert(entry.key.clone(), Notify { line, user });
 }
@@ -92,7 +92,7 @@ pub(super) fn command_line(text: &str, place: &SourceLocation, plan: &mut Plan) 
         let remark = format!(
             "'{operator}' is passed to the program as an argument, as keepalived 2 does. If a shell must read the line, as in keepalived 1, write \"/bin/sh -c 'LINE'\" and repeat the import"
         );
-        plan.to_do(place, remark);
+        plan.manual_step(place, remark);
     }
     join(words)
 }

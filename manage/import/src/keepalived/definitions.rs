@@ -132,7 +132,7 @@ impl Definition {
                     "{key}: the cluster does not write the file, and a missing one counts as 0; \
                      create it at boot"
                 );
-                return plan.to_do(place, text);
+                return plan.manual_step(place, text);
             }
         };
         self.parameters.extend(value.map(|value| (name, value)));

@@ -315,7 +315,7 @@ impl Config {
                 }
                 key if key.ends_with("notify_fifo") || key.ends_with("_script") => {
                     let text = format!("{key}: not supported; use a notify script instead");
-                    plan.to_do(&entry.place, text);
+                    plan.manual_step(&entry.place, text);
                 }
                 key => {
                     let text = format!("{key}: the cluster has its own protocol and settings");
@@ -350,7 +350,7 @@ fn form_cluster(
     if files.len() == 1 && pairs().all(|sides| sides.len() == 1) {
         let text = "this is the file of only one node; also import the other node's file: 'pcs \
             import NODE=FILE NODE=FILE'";
-        plan.to_do(&place, text);
+        plan.manual_step(&place, text);
     }
     // Raise the token timeout to at least one second. Otherwise a busy node could be mistaken for a
     // lost one.
@@ -359,7 +359,7 @@ fn form_cluster(
         if !plan.facts.has_cluster {
             let token = token.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
             let text = format!("create the cluster first: pcs cluster setup NAME NODE NODE{token}");
-            plan.to_do(&place, text);
+            plan.manual_step(&place, text);
         }
         return;
     }

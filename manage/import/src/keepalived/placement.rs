@@ -238,7 +238,7 @@ fn report_nodes(
              NODE={}', or run: pcs constraint location {id} prefers NODE={}",
             instance.priority, instance.place.file, instance.priority
         );
-        plan.to_do(&instance.place, text);
+        plan.manual_step(&instance.place, text);
     }
     let named: Option<Vec<&String>> =
         sides.iter().map(|side| side.instance.origin.node.as_ref()).collect();
@@ -250,7 +250,7 @@ fn report_nodes(
             "the file of {node} does not have '{}', so that instance never runs on {node}",
             sides[0].instance.name
         );
-        plan.to_do(&sides[0].instance.place, text);
+        plan.manual_step(&sides[0].instance.place, text);
     }
     let best = |sides: &[Instance]| {
         sides.iter().max_by_key(|side| side.priority).map(|side| side.origin.file)

@@ -92,7 +92,7 @@ impl<'a> Scripts<'a> {
                 "{program} was not read, and its check fails on a node that lacks it. If it stops \
                  keepalived, make it fail with 'exit 1' instead, and track it with weight 0"
             );
-            plan.to_do(&script.place, text);
+            plan.manual_step(&script.place, text);
         }
     }
 }

@@ -310,7 +310,7 @@ fn real_server(
                      CRM_alert_attribute_name and CRM_alert_attribute_value, then run 'pcs alert \
                      create path=SCRIPT'"
                 );
-                plan.to_do(&entry.place, text);
+                plan.manual_step(&entry.place, text);
             }
             "virtualhost" => site = Some(entry.value().to_owned()),
             key if key.ends_with("_CHECK") || key.ends_with("_GET") => checks.push(entry),
@@ -324,7 +324,7 @@ fn real_server(
              check=command:LINE",
             more.key
         );
-        plan.to_do(&more.place, text);
+        plan.manual_step(&more.place, text);
     }
     real.check = match checks.first() {
         Some(entry) => check::read(entry, &timers, site, script_user, plan),
@@ -372,7 +372,7 @@ fn program(line: &str, user: Option<&str>, place: &SourceLocation, plan: &mut Pl
     }) {
         let text = "the command runs without a shell, as under keepalived 2, so characters such as \
             ; | > are passed as arguments. If a shell must interpret them, write: /bin/sh -c 'LINE'";
-        plan.to_do(place, text);
+        plan.manual_step(place, text);
     }
     let user = user.filter(|user| *user != "root").unwrap_or_default().split_whitespace();
     let user = ["user", "group"].into_iter().zip(user).map(|(key, name)| format!("{key}={name}"));

@@ -17,7 +17,7 @@ pub(crate) fn create(file: &File, files: &[File], group: Option<&str>, plan: &mu
     for (_, other, place) in global.0.iter().filter(|(name, ..)| *name == "execute") {
         if !files.iter().any(|known| known.base_name() == crate::file::base_name(other)) {
             let text = format!("execute: a second ldirectord uses {other}; also import that file");
-            plan.to_do(place, text);
+            plan.manual_step(place, text);
         }
     }
     let mut mail =
@@ -108,7 +108,7 @@ fn virtual_server(section: &Section, global: &Options, plan: &mut Plan) -> Optio
                     "fallback {ip} needs a port, because a firewall mark has none; add sorry={}",
                     endpoint(&ip, "PORT")
                 );
-                plan.to_do(&section.place, text);
+                plan.manual_step(&section.place, text);
             }
         }
     }

@@ -52,7 +52,7 @@ pub(crate) fn import(files: &[File], names: &Names, plan: &mut Plan) {
                      systemd unit for what it starts and stops, and add it with 'pcs resource \
                      create NAME systemd:NAME group GROUP --future'"
                 );
-                plan.to_do(place, text);
+                plan.manual_step(place, text);
             }
         }
         if config.get("heartbeat") == Some("0") {
@@ -95,7 +95,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
     let Some(backup) = backup.filter(|_| is_active) else {
         plan.note_node_count(1, place);
         let text = "the file has no active backup, so the service cannot fail over";
-        plan.to_do(place, text);
+        plan.manual_step(place, text);
         return names.get(primary).cloned();
     };
     let (Some(first), Some(second)) = (names.get(primary), names.get(backup)) else {
@@ -106,7 +106,7 @@ fn form_cluster(config: &Block, names: &Names, plan: &mut Plan) -> Option<String
             quote(backup),
             quote(&place.file)
         );
-        plan.to_do(place, text);
+        plan.manual_step(place, text);
         return names.get(primary).cloned();
     };
     let mut nodes =

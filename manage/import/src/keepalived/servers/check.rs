@@ -97,7 +97,10 @@ fn request(
             check
         }
         other => {
-            plan.to_do(&block.place, format!("{other} is not supported; choose another check"));
+            plan.manual_step(
+                &block.place,
+                format!("{other} is not supported; choose another check"),
+            );
             Check::new("none")
         }
     }

@@ -42,7 +42,7 @@ pub(super) fn render(context: &Context, view: &View<'_>) -> Markup {
         (form("Ban from a node", "ban"))
         @if is_moved { (button("Clear moves and bans", clear)) }
         @if has_failures { (button("Forget the failures", cleanup)) }
-        (button("Detect the state again", action::ResourceRefresh { resource: Some(resource()), node: None }.into()))
+        (button("Detect the state again", action::ResourceRefresh { resource: Some(resource()), ..Default::default() }.into()))
         @if unmanaged.is_none() { (button("Unmanage", action::ResourceUnmanage { resource: resource().into(), ..Default::default() }.into())) }
         @if !is_device { (structure(context, view)) }
         (form("Prefer or avoid a node", "location"))
