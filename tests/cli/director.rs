@@ -72,7 +72,7 @@ fn an_invalid_director_command_is_refused_and_changes_nothing() {
             "virtualhost=a.org",
         ),
         ("director create web 10.0.0.100:80 server=10.0.0.11 interval=0", "longer than 0"),
-        ("director statsu", "no command 'statsu', but: status, "),
+        ("director statsu", "no command 'statsu'; its commands are: status, "),
         ("director list", "no command 'list', but: status, "),
         ("director server append web 10.0.0.11", "no command 'append', but: add, "),
     ] {
@@ -104,10 +104,10 @@ fn an_address_that_a_node_or_another_director_has_is_refused() {
 
     home.assert_silent(&[WEB]);
     let output = home.pcs("director create other 10.0.0.100:80 server=10.0.0.13");
-    assert!(output.contains("director 'web' has 10.0.0.100:80 already"), "{output}");
+    assert!(output.contains("director 'web' already uses 10.0.0.100:80"), "{output}");
     home.assert_silent(&["director create other 10.0.0.100:80 server=10.0.0.13 protocol=udp"]);
     let output = home.pcs("resource update other protocol=tcp");
-    assert!(output.contains("director 'web' has 10.0.0.100:80 already"), "{output}");
+    assert!(output.contains("director 'web' already uses 10.0.0.100:80"), "{output}");
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn a_fwmark_can_be_used_once_per_address_family() {
         "director create six fwmark:7 server=fd00::11",
     ]);
     let output = home.pcs("director create other fwmark:7 server=10.0.0.12");
-    assert!(output.contains("director 'four' has fwmark:7 already"), "{output}");
+    assert!(output.contains("director 'four' already uses fwmark:7"), "{output}");
 }
 
 #[test]

@@ -17,11 +17,11 @@ use status::start_failure::StartFailure;
 
 use crate::ConfigVersion;
 use crate::action::ActionError;
+use crate::advice::Audience;
 use crate::director::DirectorError;
 use crate::explain::error::ExplainError;
 use crate::hosts::HostsError;
 use crate::import::ImportError;
-use crate::overrides::Audience;
 use crate::resource::ResourceError;
 
 pub type Result<T = (), E = Error> = std::result::Result<T, E>;

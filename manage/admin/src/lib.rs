@@ -50,6 +50,7 @@
 //! ```
 
 pub mod action;
+mod advice;
 mod arbitrators;
 pub mod booth;
 mod change;

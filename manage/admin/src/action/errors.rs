@@ -8,10 +8,10 @@ use super::culprits::{self, Culprit};
 use super::error::{ActionError, FieldError};
 use super::values::{self, Value};
 use crate::Error;
+use crate::advice::{Audience, sentence_of};
 use crate::director::{AddressConflict, DirectorError};
 use crate::hosts::{AuthFailure, HostsError};
 use crate::import::{ImportError, remarks_text};
-use crate::overrides::{Audience, sentence_of};
 use crate::resource::ResourceError;
 use action::Action;
 

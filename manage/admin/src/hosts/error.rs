@@ -16,7 +16,7 @@ use super::device::error::DeviceError;
 use super::external::ProgramError;
 use super::lockspace_error::LockspaceError;
 use super::{ActionFailure, CheckFailure, HostFailure, LateNode, LocalAction, OfflineChange};
-use crate::overrides::Audience;
+use crate::advice::Audience;
 
 /// Corosync's limits for the length of a key, in bytes.
 pub(super) const KEY_LENGTHS: RangeInclusive<usize> = 128..=4096;

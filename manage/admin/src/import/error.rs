@@ -8,8 +8,8 @@ use pcs::cluster::protocol::SUPERUSER;
 use pcs::text::quoted;
 use pcs::{Report, Severity};
 
+use crate::advice::{Audience, sentence_of};
 use crate::director::DirectorError;
-use crate::overrides::{Audience, sentence_of};
 
 const NOT_UNDERSTOOD: &str = "Some lines were not understood";
 
