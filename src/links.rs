@@ -7,8 +7,8 @@ use crate::compatible::LINKS;
 /// Creates the links and replaces existing ones. Any other file with a tool's name is kept and
 /// reported as an error.
 pub(crate) fn install(directory: &Path) -> Result<(), String> {
-    let program =
-        std::env::current_exe().map_err(|error| format!("cannot find this program: {error}"))?;
+    let program = std::env::current_exe()
+        .map_err(|error| format!("cannot find the path of the systole executable: {error}"))?;
     std::fs::create_dir_all(directory)
         .map_err(|error| format!("cannot make {}: {error}", directory.display()))?;
     // Use relative links in the program's own directory, so that they survive a move of the

@@ -195,7 +195,8 @@ fn no_carrier<T>(interface: &str) -> Result<T, Failure> {
     fail(
         OcfCode::UnknownError,
         format!(
-            "interface {interface} is down or has no carrier (check_link_status=false accepts that)"
+            "interface {interface} is down or has no carrier (set check_link_status=false to skip \
+             this check)"
         ),
     )
 }

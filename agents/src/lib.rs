@@ -160,7 +160,9 @@ pub fn main(arguments: &[OsString], dlm: Option<&dyn Control>) -> ExitCode {
     let result = match (agent.act, dlm) {
         (Plain(act), _) => act(&call),
         (WithDlm(act), Some(dlm)) => act(&call, dlm),
-        (WithDlm(_), None) => fail(OcfCode::NotInstalled, "this program has no dlm_controld"),
+        (WithDlm(_), None) => {
+            fail(OcfCode::NotInstalled, "this systole executable does not include dlm_controld")
+        }
     };
     match result {
         Ok(code) => exit(code),

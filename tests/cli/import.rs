@@ -328,7 +328,7 @@ fn input_past_a_limit_is_refused_as_a_whole() {
     for (name, text, reason) in [
         ("keepalived.conf", "# a remark\n".repeat(1_600_000), "limit of 16 MiB"),
         ("keepalived.conf", "\n".repeat(1_000_001), "limit of 1000000 lines"),
-        ("keepalived.conf", "block {\n".repeat(33), ":33: more than 32 blocks are open"),
+        ("keepalived.conf", "block {\n".repeat(33), ":33: blocks are nested more than 32 levels"),
         (
             "haresources",
             "a \\\n".repeat(10_002),

@@ -98,7 +98,10 @@ fn an_event_can_target_a_bundle_part_or_a_templated_resource() {
     home.set_cib(&STOPPED.replace("</resources>", &format!("{bundle}</resources>")));
     let events = "-i box-docker-0_start_0@alder=0 -i b_start_0@alder=0 -i box_start_0@alder=0";
     let text = home.tool(&format!("crm_simulate -x cib.xml -I in.xml {events}"), &[]);
-    assert!(text.contains("Resource box has no operations, only what is in it\n"), "{text}");
+    assert!(
+        text.contains("Resource box is a group, clone or bundle and has no operations"),
+        "{text}"
+    );
     let stored = home.read("in.xml");
     for history in [
         r#"<lrm_resource id="box-docker-0" class="ocf" provider="heartbeat" type="docker">"#,

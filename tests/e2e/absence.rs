@@ -38,14 +38,18 @@ fn paused_node(world: &mut World) -> TestResult {
 fn short_tokens(world: &mut World) -> TestResult {
     let update = |ms: u32| format!("pcs cluster config update totem token={ms}");
     world.expect_failure(0, &update(100), &["cannot work", "at least 150 ms"])?;
-    world.expect_output(0, &update(900), &["Warning: a token of 900 ms is risky"])?;
+    world.expect_output(0, &update(900), &["Warning: a totem token of 900 ms is risky"])?;
     world.expect_failure(0, "pcs cluster doctor", &["900 ms is risky", &update(1_000)])?;
     world.run_ok(0, "pcs cluster stop --all")?;
     for node in [0, 1] {
         world.run_ok(node, "sed -i 's/token: 900/token: 50/' /etc/corosync/corosync.conf")?;
     }
     world.run_ok(0, "pcs cluster start --all --wait=60")?;
-    world.until_output(0, "pcs status", &["a token of 50 ms cannot work", "uses 1000 ms instead"])
+    world.until_output(
+        0,
+        "pcs status",
+        &["a totem token of 50 ms cannot work", "uses 1000 ms instead"],
+    )
 }
 
 fn unblocked(world: &mut World) -> TestResult {

@@ -268,7 +268,7 @@ fn missed_link(world: &mut World) -> TestResult {
     let update = "pcs cluster link update 0 options mcastport=5500 --skip-offline";
     world.run_ok(1, "pcs cluster stop")?;
     world.crash(1)?;
-    world.expect_failure(0, update, &["'ser2', which would keep only outdated links"])?;
+    world.expect_failure(0, update, &["'ser2'. A node that misses this change"])?;
     world.cluster.reboot(1)?;
     world.wait_online(0, 2)?;
     world.run_ok(0, "pcs cluster stop --all")?;
@@ -402,7 +402,7 @@ fn half_removed(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     // A directory in place of the file makes the update fail on ser2, after ser3 is destroyed.
     world.run_ok(1, &format!("mv {FILE} /run/old && mkdir {FILE}"))?;
-    let advice = ["finish it with 'pcs cluster node remove ser3'", "pcs cluster sync"];
+    let advice = ["run 'pcs cluster node remove ser3' on a node", "pcs cluster sync"];
     world.expect_failure(0, "pcs cluster node remove ser3", &advice)?;
     world.crash(1)?;
     world.until_output(0, "pcs status", &["WITHOUT quorum"])?;

@@ -118,8 +118,9 @@ impl Host for LocalHost<'_> {
     }
 
     fn start(&self, arguments: &[String]) -> Result<(), ControlError> {
-        let program = exec::own_program()
-            .map_err(|error| ControlError::Failed(format!("cannot find this program: {error}")))?;
+        let program = exec::own_program().map_err(|error| {
+            ControlError::Failed(format!("cannot find the path of the systole executable: {error}"))
+        })?;
         self.control.start(&program, arguments)
     }
 

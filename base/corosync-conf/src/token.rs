@@ -41,13 +41,14 @@ impl fmt::Display for ShortToken {
         match self {
             Self::Unusable(ms) => write!(
                 f,
-                "a token of {ms} ms cannot work: healthy nodes would lose and fence each other; it \
-                 must be at least {TOKEN_MS_MIN} ms"
+                "a totem token of {ms} ms cannot work: healthy nodes would lose and fence each \
+                 other. It must be at least {TOKEN_MS_MIN} ms"
             ),
             Self::Risky(ms) => write!(
                 f,
-                "a token of {ms} ms is risky: a node is lost and fenced if its host, its network or \
-                 a restart of its node daemon keeps it silent for that long; {TOKEN_MS_SAFE} ms is safe"
+                "a totem token of {ms} ms is risky: a node is lost and fenced if its host, its \
+                 network or a restart of its node daemon keeps it silent for that long. \
+                 {TOKEN_MS_SAFE} ms is safe"
             ),
         }
     }

@@ -58,7 +58,9 @@ pub enum KnownHostsError {
     #[error("not a known-hosts file")]
     Form(#[from] serde_json::Error),
     /// The file has a newer format version.
-    #[error("known-hosts has format {0}, but this program supports format {FORMAT_VERSION}")]
+    #[error(
+        "known-hosts has format {0}, but this version of Systole supports format {FORMAT_VERSION}"
+    )]
     Newer(u32),
 }
 

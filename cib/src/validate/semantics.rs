@@ -244,7 +244,8 @@ impl<'a> SemanticChecker<'a> {
                 && parse(value).is_none()
             {
                 let text = format!(
-                    "`{ATTRIBUTE}` of {} is `{value}`, but must be {VALID_VALUES}; the token applies",
+                    "`{ATTRIBUTE}` of {} is `{value}`, but must be {VALID_VALUES}; the totem \
+                     token timeout applies",
                     describe(holder)
                 );
                 self.report(Level::Warning, pair, text);
@@ -444,7 +445,7 @@ mod tests {
         let far = "<primitive id='far'><meta_attributes id='m'>\
                    <nvpair id='t' name='remote-token' value='0'/></meta_attributes></primitive>";
         let text = "`remote-token` of <primitive id=\"far\"> is `0`, but must be a time from 1s to \
-                    10min, such as 30s; the token applies";
+             10min, such as 30s; the totem token timeout applies";
         check(NO_FENCING, far, "", &[(Level::Warning, text)]);
     }
 

@@ -410,7 +410,8 @@ pub fn inject(
         Some(Some(agent)) => agent.clone(),
         Some(None) => {
             return Err(format!(
-                "Resource {} has no operations, only what is in it",
+                "Resource {} is a group, clone or bundle and has no operations of its own; name a \
+                 resource inside it",
                 spec.resource
             ));
         }

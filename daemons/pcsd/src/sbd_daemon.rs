@@ -81,7 +81,7 @@ impl SbdDaemon {
     /// Adopts a running sbd that an earlier pcsd started, if sbd is enabled.
     pub(crate) fn take_over(&self) {
         if self.is_enabled() && self.adopt() {
-            tracing::info!("sbd is already running and guards this host");
+            tracing::info!("sbd is already running");
         }
     }
 
@@ -166,11 +166,11 @@ impl SbdDaemon {
                 ended = child.wait() => {
                     let how = ended.map_or_else(|error| error.to_string(), |end| end.to_string());
                     let why = if last_status.is_empty() { how } else { last_status };
-                    return Err(format!("sbd does not guard this host: {why}"));
+                    return Err(format!("sbd failed to start: {why}"));
                 }
             }
         }
-        tracing::info!("sbd guards this host");
+        tracing::info!("sbd has started and monitors this host");
         self.watch(Process::Child(child));
         Ok(())
     }
@@ -243,7 +243,8 @@ impl SbdDaemon {
         };
         if tokio::time::timeout(STOP_TIMEOUT, ended).await.is_err() {
             tracing::warn!(
-                "sbd still guards this host: the node did not leave the cluster cleanly"
+                "sbd keeps running and can still reset this host, because the node did not leave \
+                 the cluster cleanly"
             );
         }
     }

@@ -66,8 +66,8 @@ pub enum DiskError {
     #[error("the header of {path}, or this node's slot there, has changed")]
     Changed { path: PathBuf },
     #[error(
-        "this node was fenced through {path}, and SBD_STARTMODE=clean keeps it from starting; when \
-         you know the cause, run: sbd -d {path} message {node} clear"
+        "this node was fenced through {path}, and SBD_STARTMODE=clean keeps it from starting. \
+         When you know the cause, run: sbd -d {path} message {node} clear"
     )]
     WasFenced { path: PathBuf, node: String },
 }

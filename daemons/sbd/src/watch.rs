@@ -296,11 +296,12 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                     record_relied_on(settings, paths, relies, watchdog.as_ref());
                 }
                 Effect::End { ending, flush, why } => {
-                    tracing::error!("this host goes down now: {why}");
+                    tracing::error!("self-fencing this host now: {why}");
                     loop {
                         let error = end_host(ending, flush);
                         tracing::error!(
-                            "this host must go down but is still running, trying again: {error}"
+                            "self-fencing failed and this host is still running, trying again: \
+                             {error}"
                         );
                         pause(RETRY);
                     }
@@ -413,7 +414,7 @@ impl Mailbox {
         if let Some(fault) = header.timeouts.fault() {
             tracing::warn!(
                 "the timeouts of {} are inconsistent: {fault}. Until the disk is created again, \
-                 this node goes down after {} s without the disk",
+                 this node self-fences after {} s without the disk",
                 self.path.display(),
                 safe.watchdog
             );

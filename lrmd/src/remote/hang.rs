@@ -25,7 +25,9 @@ pub(super) fn watch(executor: mpsc::Sender<Input>, gateway: Handle) -> io::Resul
 async fn end_if_hung(executor: &mpsc::Sender<Input>, gateway: &Handle) {
     let second = Duration::from_secs(1);
     until_hung(executor, gateway, second).await;
-    tracing::error!("the executor has not responded for {HANG_SECONDS} s, so this program exits");
+    tracing::error!(
+        "the executor has not responded for {HANG_SECONDS} s, so the remote node's daemon exits"
+    );
     sleep(second).await;
     std::process::abort();
 }

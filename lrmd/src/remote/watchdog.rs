@@ -132,7 +132,7 @@ impl Watchdog {
         let valid = self.lease.last_valid(now, self.length_ms());
         let lost = || {
             ClusterState::Lost(
-                "no cluster node with quorum has renewed this node's lease".to_owned(),
+                "no cluster node with quorum has contacted this remote node in time".to_owned(),
             )
         };
         let (at, state) = match valid {

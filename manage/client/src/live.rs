@@ -47,8 +47,8 @@ pub enum LiveError {
     NotRunning,
     /// The given environment variable selects a cluster on another host, which is unsupported.
     #[error(
-        "{0} is set and names the cluster of another host, but this program reaches only the \
-         cluster of its own host; run the command on that host, or unset {0}"
+        "{0} is set and names the cluster of another host, but Systole's tools reach only the \
+         cluster of the local host. Run the command on that host, or unset {0}"
     )]
     RemoteCluster(&'static str),
     /// The connection succeeded, but the request failed.

@@ -65,7 +65,10 @@ pub(crate) fn check_nesting(lines: &[Line], depth: &mut usize) -> Result<(), Lim
                 '{' if *depth == NESTING_MAX => {
                     return Err((
                         line.number,
-                        format!("more than {NESTING_MAX} blocks are open, which is the limit"),
+                        format!(
+                            "blocks are nested more than {NESTING_MAX} levels deep, which is not \
+                             supported"
+                        ),
                     ));
                 }
                 '{' => *depth += 1,

@@ -65,7 +65,7 @@ impl RemarkKind {
         match self {
             Self::NotUnderstood => "Not understood:",
             Self::Todo => "To do by hand:",
-            Self::Skipped => "Not taken over:",
+            Self::Skipped => "Not imported:",
             Self::Corrected => "Mistakes in the files, and how they were read:",
             Self::Differs => "Different from before:",
             Self::Guessed => "Formats guessed from the content:",

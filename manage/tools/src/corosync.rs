@@ -56,8 +56,8 @@ fn answer(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     Err(ToolOutput::fail(
         ExitCode::Error,
         format!(
-            "{TOOL}: the cluster is started with `pcs cluster start` or `systemctl start corosync`; \
-             this program has only the options -v and -t"
+            "{TOOL}: the cluster is started with `pcs cluster start` or `systemctl start \
+             corosync`; this command supports only the options -v and -t"
         ),
     ))
 }

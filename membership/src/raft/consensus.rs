@@ -389,7 +389,7 @@ impl Consensus {
                 .or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()))
                 .unwrap_or_default();
             self.stop(
-                format!("internal error in the configuration log ({text}); restart this node"),
+                format!("internal error in configuration replication ({text}); restart this node"),
                 out,
             );
         }
@@ -625,8 +625,8 @@ impl Consensus {
             Ok(raw) => self.phase = Phase::Running(Box::new(raw)),
             Err(error) => self.stop(
                 format!(
-                    "the stored configuration log is invalid ({error}); move its directory away \
-                     to rejoin with an empty log"
+                    "the configuration database is invalid ({error}). Move its directory away, so \
+                     that this node rejoins and copies the database from the other nodes"
                 ),
                 out,
             ),

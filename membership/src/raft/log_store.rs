@@ -43,7 +43,8 @@ const ARCHIVES_MAX: usize = 16;
 pub enum OpenError {
     /// Another process holds the log's lock.
     #[error(
-        "the log in `{path}` is in use by another process: stop the other `systole node` first"
+        "the configuration database in `{path}` is in use by another process: stop the other \
+         `systole node` first"
     )]
     Locked {
         /// The log's directory.
@@ -51,9 +52,9 @@ pub enum OpenError {
     },
     /// A part of the log file that had already been synced to disk is corrupt.
     #[error(
-        "the log `{path}` is damaged at byte {offset} ({what}): restore the file from a backup, \
-         or, if the other nodes are healthy, move `{dir}` away and start again; this node then \
-         receives everything from them"
+        "the configuration database `{path}` is damaged at byte {offset} ({what}). If the other \
+         nodes are healthy, move `{dir}` away and start again: this node then copies the database \
+         from them. Otherwise restore the file from a backup"
     )]
     Damaged {
         /// The log file.
@@ -81,8 +82,8 @@ pub enum OpenError {
 pub enum AppendError {
     /// The disk is full. No part of the batch was kept.
     #[error(
-        "no space is left for the log `{path}`: free space on its file system; this node then \
-         resumes automatically"
+        "no space is left for the configuration database `{path}`: free space on its file system; \
+         this node then resumes automatically"
     )]
     Full { path: PathBuf },
     /// An I/O operation failed. No part of the batch was kept.
@@ -96,11 +97,15 @@ pub enum AppendError {
     },
     /// An earlier write failed, so this batch could leave a gap in the log.
     #[error(
-        "the log `{path}` could not be written earlier: restart this node to read back what is on disk"
+        "the configuration database `{path}` could not be written earlier: restart this node to \
+         read back what is on disk"
     )]
     EarlierWriteFailed { path: PathBuf },
     /// The first batch written to a new log does not contain a complete state (a `Base` record).
-    #[error("the log in `{path}` must begin with a complete state, not with a change")]
+    #[error(
+        "the configuration database in `{path}` must begin with a complete state, not with a \
+         change"
+    )]
     NoBase {
         /// The log's directory.
         path: PathBuf,
@@ -435,7 +440,8 @@ impl LogStore {
             .and_then(|()| files::sync_directory(&dir));
         kept.map_err(|source| append_error("keep a copy as", path.clone(), source))?;
         tracing::info!(
-            "this node now uses the configuration log of the other nodes; its own is saved in {}",
+            "this node now uses the configuration database of the other nodes; its previous \
+             database is saved in {}",
             path.display()
         );
         self.prune_archive(&dir);
@@ -451,13 +457,13 @@ impl LogStore {
             match std::fs::remove_file(oldest) {
                 Ok(()) => {
                     tracing::warn!(
-                        "removed {}, the oldest saved configuration log",
+                        "removed {}, the oldest saved configuration database",
                         oldest.display()
                     );
                 }
                 Err(error) => {
                     tracing::warn!(
-                        "cannot remove {}, the oldest saved configuration log: {error}",
+                        "cannot remove {}, the oldest saved configuration database: {error}",
                         oldest.display()
                     );
                 }

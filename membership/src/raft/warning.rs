@@ -28,25 +28,29 @@ impl LogWarning {
         match self {
             Self::SlowDisk { took_ms, limit_ms, successor } => {
                 let effect = match successor {
-                    Some(successor) => format!("{} is asked to lead instead", name(*successor)),
+                    Some(successor) => format!("{} is asked to take over as DC", name(*successor)),
                     None => "changes wait for this disk".to_owned(),
                 };
-                format!("writing the log took {took_ms} ms, more than {limit_ms} ms: {effect}")
+                format!(
+                    "writing the configuration database took {took_ms} ms, more than {limit_ms} \
+                     ms: {effect}"
+                )
             }
             Self::UndecodablePacket { from, bytes } => format!(
-                "{} sent {bytes} bytes that are not a message of the log; it may run a newer version",
+                "{} sent {bytes} bytes that are not a valid configuration replication message; it \
+                 may run a newer version",
                 name(*from)
             ),
             Self::DamagedMessage { from } => {
-                format!("{} sent a damaged message of the log", name(*from))
+                format!("{} sent a damaged configuration replication message", name(*from))
             }
             Self::OthersWiped => {
-                "all other nodes came back with an empty log: this node continues \
-                                  alone and adds them again"
+                "all other nodes came back with an empty configuration database: this node \
+                 continues alone and adds them again"
                     .to_owned()
             }
             Self::VotersUnchanged { error } => {
-                format!("the voters of the log could not be changed, and stay as they are: {error}")
+                format!("cannot change the set of nodes that replicate the configuration: {error}")
             }
         }
     }

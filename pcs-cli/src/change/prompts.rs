@@ -91,7 +91,8 @@ fn continue_without(context: &mut Context, lost: Option<&[String]>) -> Cli {
     // The missing nodes may be a healthy majority, so ask before they are fenced.
     if let Some(lost) = lost {
         context.warn(&format!(
-            "This gives up {}. Each is switched off if a fence device can do that",
+            "The cluster will continue without {}. Each of these nodes is switched off if a fence \
+             device can fence it",
             quoted(lost)
         ));
         require_confirmation(context)?;

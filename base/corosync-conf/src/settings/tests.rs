@@ -121,7 +121,7 @@ fn a_token_that_cannot_work_is_replaced_with_a_warning() {
         let conf = read(&file(&format!("token: {ms}\n"), &node(1), ""));
         assert_eq!(conf.token_ms(3000), 1000);
         let warning = conf.warnings[0].in_file("corosync.conf");
-        assert!(warning.contains(&format!("a token of {ms} ms cannot work")), "{warning}");
+        assert!(warning.contains(&format!("a totem token of {ms} ms cannot work")), "{warning}");
         assert!(warning.contains("uses 1000 ms instead"), "{warning}");
     }
     assert_eq!(read(&file("token: 150\n", &node(1), "")).token_ms(3000), 150);

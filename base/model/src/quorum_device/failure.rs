@@ -73,17 +73,20 @@ impl ServerError {
             3 => "it requires TLS",
             4 => "it does not support a message that this node sent",
             5 => "it rejects a message as too long",
-            6 | 11 => "it did not receive the opening message",
-            7 => "it requires an option that a message lacks",
+            6 | 11 => "it did not receive this node's initialization message",
+            7 => "a message from this node lacks a required option",
             8 => "it received an unexpected message",
             9 => "it cannot decode a message",
             10 => "it reports an internal error",
             12 => "it does not support the algorithm for this cluster",
             13 => "it does not accept the heartbeat interval",
-            14 => "it does not accept a message with this algorithm",
-            15 => "it has other nodes with this cluster name and another tie breaker",
-            16 => "it has other nodes with this cluster name and another algorithm",
-            17 => "it already has a node with this cluster name and node ID",
+            14 => "the configured algorithm does not support a message that this node sent",
+            15 => {
+                "other nodes with the same cluster name are connected with a different tie \
+                 breaker"
+            }
+            16 => "other nodes with the same cluster name are connected with a different algorithm",
+            17 => "another node with the same cluster name and node ID is already connected",
             18 => "it rejects the list of configured nodes",
             19 => "it rejects the list of members",
             _ => "it reports an unknown error",

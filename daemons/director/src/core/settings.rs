@@ -373,7 +373,7 @@ impl Settings {
             }
             if address.has_all_ports() && self.persistence_s.is_none() {
                 return invalid(format!(
-                    "{address} stands for all ports, which needs persistence=SECONDS"
+                    "{address} covers all ports, so it requires persistence=SECONDS"
                 ));
             }
         }

@@ -34,7 +34,8 @@ impl NodeCore {
         };
         if self.log.stopped.leaderless_timed_out(now.monotonic) && !self.is_leaving() {
             let message = text!(
-                "this node leaves the cluster: it cannot write its log ({reason}), so the other node has no majority",
+                "this node leaves the cluster: it cannot write its configuration database \
+                 ({reason}), so the other node has no majority",
                 reason = Text::quote(reason)
             );
             self.warn(now, ProblemKind::LogStopped, message, out);

@@ -305,8 +305,9 @@ impl NodeCore {
             && !self.is_recorded_clean(self.settings.me)
             && !self.controller.active_resources(now, self.settings.me).is_empty();
         if is_unrecorded && self.is_leaving() {
-            let message = "this node leaves resources running, and cannot record that without a DC: the other nodes treat \
-                 it as lost, and sbd, if it is enabled, keeps guarding this host";
+            let message = "this node leaves resources running, and cannot record its departure \
+                           without a DC. The other nodes treat it as lost. If sbd is enabled, it \
+                           keeps running and can still reset this host";
             self.warn(now, ProblemKind::UncleanLeave, message, out);
         }
         self.finish_leaving(!is_unrecorded, out);

@@ -38,7 +38,7 @@ const TREE_DIGESTS: u32 = 2;
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The entry cannot be decoded.
-    #[error("a log entry cannot be read: {0}")]
+    #[error("an entry of the configuration database cannot be read: {0}")]
     Unreadable(String),
     /// A patch does not apply to this node's CIB.
     #[error("a committed change cannot be applied to this node's configuration: {0}")]

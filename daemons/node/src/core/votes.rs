@@ -393,8 +393,9 @@ impl NodeCore {
                 )
             }
             Objection::Silent => format!(
-                "{name} is online but does not report the version of its configuration: restart \
-                 the cluster there, or stop it and name it as lost, too; nothing was done"
+                "{name} is online but does not report the version of its configuration, so \
+                 nothing was done. Restart the cluster there, or stop that node and add it to the \
+                 list of lost nodes"
             ),
         };
         Outcome::refused(ExitCode::Quorum, text)

@@ -112,8 +112,8 @@ fn serve_recipient(results: mpsc::UnboundedSender<Input>) -> mpsc::Sender<AlertC
 
 /// Runs an alert agent, and returns the reason if it fails.
 async fn run(call: AlertCall) -> Result<(), String> {
-    let program =
-        exec::own_program().map_err(|error| format!("cannot find this program: {error}"))?;
+    let program = exec::own_program()
+        .map_err(|error| format!("cannot find the path of the systole executable: {error}"))?;
     let mut environment = exec::agent_environment();
     let mut scrubber = model::secret::Scrubber::default();
     call.environment.iter().for_each(|(name, value)| scrubber.learn(name, value, false));

@@ -255,7 +255,7 @@ impl Stored {
         if let Some(mark) = pacemakers_mark {
             move_over::set_log_aside(&paths.cib_dir(), mark, wall_time().secs()).map_err(|e| {
                 fatal(format!(
-                    "cannot move the former log in {} away: {e}",
+                    "cannot move the former configuration database in {} away: {e}",
                     paths.cib_dir().display()
                 ))
             })?;
@@ -475,8 +475,8 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let Host { conf, me, .. } = host;
     let (may_link, linked) = oneshot::channel();
     let executor = ExecutorLink::spawn(paths.lrmd_socket(), linked);
-    let program =
-        exec::own_program().map_err(|e| fatal(format!("cannot find this program: {e}")))?;
+    let program = exec::own_program()
+        .map_err(|e| fatal(format!("cannot find the path of the systole executable: {e}")))?;
     let planner = Planner::spawn(Scheduler::new(program), large, clock);
     let (tool_sender, tool_inputs) = mpsc::channel(INBOX_MAX);
     let (publisher, published) = Publisher::new(core.document_parts());

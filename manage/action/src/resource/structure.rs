@@ -11,7 +11,7 @@ pub(crate) const COMMANDS: &[Command] = &[
     command("resource", "clone", parse_clone, CLONE, "Make a clone of a resource or group").also("-f"),
     command("resource", "promotable", parse_clone, CLONE, "Make a promotable clone of a resource or group").also("-f"),
     command("resource", "master", parse_master, CLONE, "").also("-f").deprecated("'pcs resource master <clone id> <resource>' is now 'pcs resource promotable <resource> <clone id>'; the old spelling still works"),
-    command("resource", "unclone", parse_unclone, "<id> [--wait[=<n>]]", "Take a resource out of its clone").also("-f"),
+    command("resource", "unclone", parse_unclone, "<id> [--wait[=<n>]]", "Turn a clone back into an ordinary resource or group").also("-f"),
     command("resource", "group add", parse_add, "<group> <id>... [--before=<id> | --after=<id>] [--wait[=<n>]]", "Put resources into a group").also("-f"),
     command("resource", "group delete|group remove|ungroup", parse_remove, "<group> [<id>...] [--wait[=<n>]]", "Take resources out of a group").also("-f"),
 ];

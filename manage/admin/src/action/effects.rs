@@ -120,9 +120,11 @@ pub(super) fn of(action: &Action, force: bool) -> Vec<String> {
                 names(node, "nodes")
             )
         }
-        Action::SbdEnable(_) => "SBD guards all nodes after the whole cluster has been stopped \
-             and started again. A node then resets itself when it is cut off from the cluster."
-            .to_owned(),
+        Action::SbdEnable(_) => {
+            "SBD is active on all nodes after the whole cluster has been stopped and started \
+             again. A node then resets itself when it is cut off from the cluster."
+                .to_owned()
+        }
         Action::SbdDisable(_) => "SBD ends after the whole cluster has been stopped and started \
              again. A node without another fence device can then not be fenced."
             .to_owned(),

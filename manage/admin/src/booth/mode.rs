@@ -35,13 +35,13 @@ pub(super) enum Doubt<'a> {
     Unreadable(&'a BoothError),
     #[error("booth does not start with '{}': {message}", path.display())]
     Invalid { path: &'a Path, message: pcs::message::BoothMessage },
-    #[error("the configuration of its booth in /etc/booth is missing, or lacks the ticket")]
+    #[error("the booth configuration in /etc/booth is missing, or does not list the ticket")]
     UnknownTicket,
     #[error("it is manual in '{}', but not in '{}'", manual.display(), automatic.display())]
     Disagreement { manual: &'a Path, automatic: &'a Path },
     #[error(
-        "booth has granted it in automatic mode, or booth's configuration has changed since the \
-         grant"
+        "booth granted the ticket in automatic mode, or booth's configuration was changed after \
+         the ticket was granted"
     )]
     GrantedAsAutomatic,
 }
@@ -203,7 +203,7 @@ mod tests {
         let doubt = |files: &[(&str, &[u8])]| mode(files, Some("booth")).unwrap_err();
         assert!(doubt(&[]).contains("is missing"));
         let defaults = b"ticket = __defaults__\nmode = manual\n".as_slice();
-        assert!(doubt(&[("booth.conf", defaults)]).contains("lacks the ticket"));
+        assert!(doubt(&[("booth.conf", defaults)]).contains("does not list the ticket"));
         let twice = [MANUAL, AUTOMATIC].concat();
         assert!(doubt(&[("booth.conf", twice.as_slice())]).contains("does not start"));
         let broken = b"name geo".as_slice();

@@ -114,7 +114,10 @@ fn odd_split(facts: &Facts, device: &DeviceStatus) -> Option<Problem> {
              equal halves",
             count
         );
-        let remedy = update("Let it vote for the last nodes", "algorithm=lms");
+        let remedy = update(
+            "Use the last-man-standing algorithm, which keeps quorum for the last surviving nodes",
+            "algorithm=lms",
+        );
         Problem { severity: Severity::Notice, ..setting(message, remedy) }
     })
 }

@@ -166,9 +166,9 @@ pub enum HostsError {
     )]
     LinksUnseen { nodes: Vec<String> },
     #[error(
-        "Unable to reach {}, which would keep only outdated links, could not rejoin and might \
-         fence the other nodes; start pcsd there and run 'pcs cluster stop --all' first, or \
-         remove such a node",
+        "Unable to reach {}. A node that misses this change keeps only outdated links, cannot \
+         rejoin and might fence the other nodes. Start pcsd there and run 'pcs cluster stop \
+         --all' first, or remove the node",
         quoted(nodes)
     )]
     LinksMissed { nodes: Vec<String> },

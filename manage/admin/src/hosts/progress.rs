@@ -249,7 +249,7 @@ impl fmt::Display for HostProgress {
             Self::NodesLeftInCib { nodes } => write!(
                 f,
                 "Warning: corosync.conf was changed, but the removed nodes are still in the \
-                 cluster's configuration; when the cluster runs and accepts changes, finish with \
+                 cluster's configuration. When the cluster runs and accepts changes, finish with \
                  'pcs cluster node remove {}'",
                 nodes.join(" ")
             ),
@@ -261,9 +261,9 @@ impl fmt::Display for HostProgress {
             ),
             Self::RemovalUnfinished { nodes } => write!(
                 f,
-                "Warning: the removal is not finished; while the cluster runs, finish it with \
-                 'pcs cluster node remove {}' on a node listed with 'Succeeded', and add \
-                 --skip-offline if a node is down",
+                "Warning: the removal is not finished. While the cluster is running, run 'pcs \
+                 cluster node remove {}' on a node listed with 'Succeeded'. Add --skip-offline if \
+                 a node is down",
                 nodes.join(" ")
             ),
             Self::DefaultWatchdog { host } => write!(
@@ -309,9 +309,9 @@ impl fmt::Display for HostProgress {
             ),
             Self::TokenRaisedDuringUpgrade { nodes } => write!(
                 f,
-                "Warning: the cluster relies on watchdogs alone, and an earlier version runs on {}. \
-                 With a raised token, the loss of a node can reset the surviving nodes; finish the \
-                 upgrade first, or set the former token again",
+                "Warning: the cluster relies on watchdogs alone, and an earlier version runs on \
+                 {}. With a higher totem token timeout, the loss of a node can reset the \
+                 surviving nodes. Finish the upgrade first, or restore the previous timeout",
                 quoted(nodes)
             ),
             Self::Device(progress) => progress.fmt(f),

@@ -42,7 +42,10 @@ pub(super) fn review(step: &Stage, after: &Element, leaving: &[String]) -> Vec<P
             resource.blocked || actions.any(|one| one.blocked && one.subject == resource.id)
         };
         let blocked: Vec<String> = active.iter().filter(is_blocked).map(ids).collect();
-        let remedy = Remedy::run("See the cause", ["pcs", "resource", "explain", blocked.first()?]);
+        let remedy = Remedy::run(
+            "Find out why the resource cannot be stopped",
+            ["pcs", "resource", "explain", blocked.first()?],
+        );
         let message = text!(
             "{node} cannot leave: the stop of {ids} is blocked",
             node = Text::node(node),

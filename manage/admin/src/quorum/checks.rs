@@ -98,8 +98,8 @@ pub(super) enum Refusal {
     NotFencedAgain { node: String, reason: String, command: String },
     #[error(
         "{node} is up, and has left {} running. {}Switch {node} off, or stop those resources \
-         manually and then stop pcsd there, because it does not notice a manual stop. Then repeat \
-         this command",
+         manually and then stop pcsd there, because pcsd does not notice a manual stop. Then \
+         repeat this command",
         resources.join(", "),
         start_advice(node, *is_removed)
     )]

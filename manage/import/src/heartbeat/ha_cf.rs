@@ -38,7 +38,7 @@ const SUPPORTED: [&str; 23] = [
 
 /// The directives that are not needed and are skipped, with the reason.
 const SKIPPED: [(&str, &str); 23] = [
-    ("keepalive", "the heartbeat interval is derived from the token timeout"),
+    ("keepalive", "the heartbeat interval is derived from the totem token timeout"),
     ("warntime", "late heartbeats are logged automatically"),
     ("hopfudge", "serial links are not supported"),
     ("logfacility", "the cluster logs to the journal"),

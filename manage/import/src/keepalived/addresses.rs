@@ -191,8 +191,8 @@ fn report_differences(versions: &[Version<'_>], nodes: usize, plan: &mut Plan) {
     let first = versions[0].line;
     if versions.len() < nodes {
         let text = format!(
-            "only this node has {} in the instance; it is now configured on whichever node runs \
-             the instance",
+            "the address {} is in this file, but not in the files of all nodes. The cluster \
+             configures it on any node that runs the VRRP instance",
             first.ip
         );
         plan.not_understood(&first.place, text);

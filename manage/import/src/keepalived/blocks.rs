@@ -401,7 +401,9 @@ mod tests {
     #[test]
     fn endless_nesting_is_reported() {
         let text = format!("global_defs {}", "{".repeat(40));
-        assert!(remarks(&[("keepalived.conf", text)]).contains("more than 32 blocks are open"));
+        assert!(
+            remarks(&[("keepalived.conf", text)]).contains("blocks are nested more than 32 levels")
+        );
     }
 
     #[test]

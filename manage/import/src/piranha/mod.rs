@@ -21,7 +21,7 @@ const STICKINESS: u32 = 100;
 const SKIPPED: [(&str, &str); 15] = [
     ("serial_no", "only Piranha's web page used this counter"),
     ("heartbeat_port", "the cluster has its own port, 5405"),
-    ("keepalive", "the heartbeat interval is derived from the token timeout"),
+    ("keepalive", "the heartbeat interval is derived from the totem token timeout"),
     ("rsh_command", "the cluster copies the configuration to all nodes"),
     ("debug_level", "the cluster logs to the journal"),
     ("monitor_links", "lost links are detected automatically"),
@@ -30,7 +30,7 @@ const SKIPPED: [(&str, &str); 15] = [
     ("backup_shared", "not supported"),
     ("reservation_conflict_action", "not supported"),
     ("sync", "the cluster copies the configuration to all nodes"),
-    ("ipvsadm", "the director does not need this program"),
+    ("ipvsadm", "the director does not need an external program for this"),
     ("tcp_timeout", "set it with 'ipvsadm --set' on both nodes"),
     ("tcpfin_timeout", "set it with 'ipvsadm --set' on both nodes"),
     ("udp_timeout", "set it with 'ipvsadm --set' on both nodes"),

@@ -333,8 +333,8 @@ mod tests {
     #[test]
     fn a_token_that_cannot_work_is_refused_and_a_risky_one_gets_a_warning() {
         let output = |ms| texts(TOTEM, &[("token", ms)], true).concat();
-        assert!(output("149").starts_with("Error: a token of 149 ms cannot work"));
-        assert!(output("150").starts_with("Warning: a token of 150 ms is risky"));
+        assert!(output("149").starts_with("Error: a totem token of 149 ms cannot work"));
+        assert!(output("150").starts_with("Warning: a totem token of 150 ms is risky"));
         assert!(output("999").starts_with("Warning: "));
         assert_eq!([output("1000"), output("0")], ["", ""]);
     }

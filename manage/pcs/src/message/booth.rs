@@ -56,11 +56,15 @@ pub enum BoothMessage {
     #[error("'{value}' is not a valid {name} value, use {expected}")]
     TicketValueInvalid { name: String, value: String, expected: &'static str },
     #[error(
-        "booth does not start with the times of ticket '{name}': timeout * (retries + 1) is {}, which must be less than the {} between two renewals (renewal-freq, or half of expire); raise expire, or lower timeout or retries", seconds(*.retrying_ms), seconds(*.renewal_ms)
+        "booth does not start with the times of ticket '{name}': timeout * (retries + 1) is {}. \
+         It must be less than the {} between two renewals (renewal-freq, or half of expire). \
+         Raise expire, or lower timeout or retries", seconds(*.retrying_ms), seconds(*.renewal_ms)
     )]
     RetriesExceedRenewal { name: String, retrying_ms: u128, renewal_ms: u128 },
     #[error(
-        "ticket '{name}' has no acquire-after, so another site starts the services as soon as the ticket expires, while this site may still be stopping them; add the ticket with acquire-after=<seconds that they need to stop>"
+        "ticket '{name}' has no acquire-after, so another site starts the services as soon as the \
+         ticket expires, while this site may still be stopping them. Add the ticket with \
+         acquire-after=<seconds that they need to stop>"
     )]
     NoAcquireAfter { name: String },
     #[error("booth instance '{name}' is already created as cluster resource")]

@@ -226,8 +226,8 @@ pub(super) fn explains_absence(problem: &Problem, node: &str) -> bool {
 /// Returns the remedy for a node that receives no packets from nodes that run the cluster.
 pub(super) fn open_own_port(info: &LiveInfo) -> Remedy {
     Remedy::manual(format!(
-        "Open the cluster's port, by default 5405, for UDP and TCP on {}, or else on the other \
-         nodes",
+        "Open the cluster's port, by default 5405, for UDP and TCP on {}. If it is already open \
+         there, check the firewalls of the other nodes",
         info.local_node
     ))
 }
@@ -280,7 +280,9 @@ fn describe(
         Presence::Explained => (ProblemKind::NodeUnreachable, absence(since, ""), None),
         Presence::OneWay | Presence::Blocked => {
             let cause = match presence {
-                Presence::OneWay => "; its packets arrive, but those of this node do not reach it",
+                Presence::OneWay => {
+                    "; its packets arrive here, but it receives no packets from this node"
+                }
                 _ => {
                     "; the cluster runs there, but its packets do not arrive: a firewall or the \
                      network drops them"
@@ -359,8 +361,8 @@ fn state_since_exit(
             start("Start the cluster there"),
         ),
         (Presence::HostUp, _) => (
-            "; its pcsd's port is open, but no packets of the cluster arrive: the cluster does not \
-             run there, the host hangs, or a firewall drops them",
+            "; its pcsd port is open, but no cluster traffic arrives from it. Possible causes are \
+             a stopped cluster, a hung host or a firewall",
             start("If the cluster does not run there, start it"),
         ),
         (_, Exit::Fenced(fencing)) if fencing.cuts_off => (
@@ -380,7 +382,7 @@ fn state_since_exit(
         ),
         (_, Exit::Confirmed(_)) => ("", manual("Boot it when it is repaired")),
         (_, Exit::NotFencedAgain(_)) => {
-            let advice = "Switch it off by hand, then confirm that";
+            let advice = "Switch it off by hand, then confirm that the node is off";
             let remedy = Remedy::run(advice, ["pcs", "stonith", "confirm", name]);
             ("; it may be running, although it was fenced before", Some(remedy))
         }

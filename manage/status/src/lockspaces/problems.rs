@@ -79,7 +79,7 @@ fn awaits_fencing(awaited: &AwaitedNode, paused: &[&Lockspace]) -> Problem {
         (FencingState::NoDevice, _) => "there is no fence device".into(),
         (FencingState::Disabled, _) => "fencing is switched off (stonith-enabled=false)".into(),
         (FencingState::Confirmed, _) => {
-            "it was fenced or has rebooted, and the cluster has yet to record that".into()
+            "it was fenced or has rebooted, and the cluster has not recorded this yet".into()
         }
     };
     let cause = text!(

@@ -37,7 +37,7 @@ fn one_lost_node_is_one_problem_for_all_its_lockspaces() {
 fn a_confirmation_is_offered_only_if_the_fencing_cannot_succeed() {
     for (fencing, part, is_offered) in [
         (FencingState::Running, "in progress", false),
-        (FencingState::Confirmed, "yet to record", false),
+        (FencingState::Confirmed, "not recorded this yet", false),
         (FencingState::NoDevice, "no fence device", true),
         (FencingState::Disabled, "stonith-enabled=false", true),
     ] {

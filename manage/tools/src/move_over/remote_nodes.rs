@@ -117,9 +117,9 @@ pub(super) fn busy_warnings(document: &Element) -> Vec<String> {
         .map(|name| {
             format!(
                 "Warning: the remote node {name} may still run resources. If Pacemaker does not \
-                 connect to it, Pacemaker fences it, or, if stonith-enabled or startup-fencing is \
-                 off, starts them a second time. Stop them on {name} before \
-                 'move-back finish --force'"
+                 connect to it, Pacemaker fences it. If stonith-enabled or startup-fencing is \
+                 off, Pacemaker starts the resources a second time instead. Stop them on {name} \
+                 before 'move-back finish --force'"
             )
         })
         .collect()

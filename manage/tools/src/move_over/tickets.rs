@@ -37,8 +37,13 @@ pub(super) fn describe(edit: &TicketEdit) -> Option<String> {
             status::clock::local_text(end)
         )
     });
-    edit.grants()
-        .then(|| format!("Saved the grant of ticket {}{}", edit.ticket, limit.unwrap_or_default()))
+    edit.grants().then(|| {
+        format!(
+            "Recorded that ticket {} is granted to this site{}",
+            edit.ticket,
+            limit.unwrap_or_default()
+        )
+    })
 }
 
 #[cfg(test)]

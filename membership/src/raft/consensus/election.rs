@@ -271,7 +271,10 @@ impl Consensus {
         }
         let usable = self.peers.get(&to).is_some_and(super::peers::Replica::is_usable);
         if !self.voters().contains(&to) || !usable {
-            let why = format!("node {to} is not a reachable voter; choose another node");
+            let why = format!(
+                "node {to} is unreachable or does not replicate the configuration yet; choose \
+                 another node"
+            );
             return Self::refuse(id, why, out);
         }
         self.hand_over(id, to, false);
@@ -311,7 +314,7 @@ impl Consensus {
             self.handovers.drain(..).partition(|h| now.since(h.since) > patience);
         self.handovers = waiting;
         for handover in late {
-            let why = "no voter took over in time; check for a slow node, and try again";
+            let why = "no other node took over as DC in time; check for a slow node, and try again";
             let reason = Rejection::Refused(why.to_owned());
             out.push(Effect::Rejected { id: handover.id, reason });
         }

@@ -99,7 +99,9 @@ impl Consensus {
             grant.filter(|_| matches!(licence, Licence::Fenced | Licence::Unlicensed))
         else {
             return Some(
-                "continuing alone requires exactly half of the voters, and quorum".to_owned(),
+                "continuing alone requires exactly half of the nodes that replicate the \
+                 configuration, and quorum"
+                    .to_owned(),
             );
         };
         for node in grant.missing.iter().copied().map(NodeId) {
@@ -115,8 +117,8 @@ impl Consensus {
             }
         }
         self.voter_to_remove(&grant).is_none().then(|| {
-            "the voters were being changed when half of them were lost, and the change may have \
-             taken effect there; start one of them"
+            "the set of nodes that replicate the configuration was being changed when half of \
+             them were lost, and the change may have taken effect there; start one of them"
                 .to_owned()
         })
     }

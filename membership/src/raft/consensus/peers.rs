@@ -562,7 +562,10 @@ impl Consensus {
         };
         let found = raw.store().after(self.applied).find(made_it).map(|entry| entry.index);
         if let Some(index) = found {
-            tracing::info!("another node confirms that the log has continued with fewer voters");
+            tracing::info!(
+                "another node confirms that configuration replication has continued with fewer \
+                 nodes"
+            );
             raw.raft.raft_log.commit_to(index);
             self.pump(out);
         }
@@ -635,7 +638,7 @@ impl Consensus {
         } else if !greeting.untouched && !greeting.blank {
             tracing::debug!(%from, incarnation = token.incarnation, "joining as a learner");
             tracing::info!(
-                "this node has no configuration log yet, and copies it from the other nodes"
+                "this node has no configuration database yet, and copies it from the other nodes"
             );
             self.adopt(greeting.lineage.clone(), out);
         }
@@ -698,7 +701,7 @@ impl Consensus {
             _ => true,
         };
         if !plausible || screening::is_beyond_log(&message, raw.raft.term, last) {
-            tracing::debug!(node = %from, ?kind, blank, "ignored a log message that does not apply in this state");
+            tracing::debug!(node = %from, ?kind, blank, "ignored a replication message that does not apply in this state");
             return;
         }
         if let Err(error) = raw.step(message) {

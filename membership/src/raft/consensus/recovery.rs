@@ -47,7 +47,8 @@ impl Consensus {
         } else if self.has_voter_quorum() {
             "enough nodes are present to commit changes; no recovery is needed"
         } else if !self.voters_now().outgoing.is_empty() {
-            "several voters were being changed at once; start the missing nodes"
+            "several nodes were being added to or removed from configuration replication at once; \
+             start the missing nodes"
         } else {
             return None;
         };

@@ -40,7 +40,7 @@ impl Consensus {
         let base = log.base(store, blank);
         let seq = self.persist(vec![Record::base(base)], true, out);
         // Only log the sequence number of this write, because raft does not wait for it.
-        tracing::debug!(index, seq, "the log was compacted to a snapshot");
+        tracing::debug!(index, seq, "the configuration database was compacted to a snapshot");
         let lagging: Vec<u64> = self.lagging_peers();
         if let Some(raw) = self.leading() {
             for peer in lagging {

@@ -101,13 +101,14 @@ impl Consensus {
             match change {
                 VoterChange::AddLearner(node) | VoterChange::Remove(node) if *node == me => {
                     let why = format!(
-                        "node {me} is the leader; transfer the leadership to another voter first"
+                        "node {me} is the leader; transfer the leadership to another node first"
                     );
                     return Self::refuse(id, why, out);
                 }
                 VoterChange::Promote(node) if !self.has_caught_up(*node) => {
                     let why = format!(
-                        "node {node} has not received the whole log yet; wait until it has"
+                        "node {node} has not received the whole replicated configuration yet; \
+                         wait until it has"
                     );
                     return Self::refuse(id, why, out);
                 }
@@ -191,7 +192,7 @@ impl Consensus {
             } else {
                 continue;
             };
-            tracing::debug!(?change, "changing the voters of the log");
+            tracing::debug!(?change, "changing the set of nodes that replicate the configuration");
             self.propose_change(None, &[change], context, &mut Vec::new());
             return true;
         }
@@ -203,7 +204,7 @@ impl Consensus {
         let busy = self.phase.raw().is_none_or(|raw| raw.raft.has_pending_conf());
         let node = self.removable_node().or_else(|| self.dispensable_voter());
         let Some(node) = node.filter(|_| !busy) else { return false };
-        tracing::debug!(%node, "removing an absent node from the log");
+        tracing::debug!(%node, "removing an absent node from configuration replication");
         self.propose_change(
             None,
             &[VoterChange::Remove(node)],
@@ -410,8 +411,9 @@ impl Consensus {
                     kind == Some(eraftpb::ConfChangeType::RemoveNode) && change.node_id == me;
                 if adds_voter || removes_me {
                     return Some(format!(
-                        "the voters were being changed when node {other} was lost, and the \
-                         change may have taken effect there; start it"
+                        "the set of nodes that replicate the configuration was being changed when \
+                         node {other} was lost, and the change may have taken effect there; start \
+                         it"
                     ));
                 }
             }

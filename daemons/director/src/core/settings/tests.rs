@@ -129,7 +129,7 @@ fn fwmark_servers_are_pinged_unless_they_have_a_port() {
 #[test]
 fn port_zero_needs_persistence_and_a_port_to_check() {
     let (all, persistent) = (("virtual", "10.0.0.100:0"), ("persistence", "60"));
-    assert!(parse(&[all]).unwrap_err().contains("needs persistence"));
+    assert!(parse(&[all]).unwrap_err().contains("requires persistence"));
     assert!(parse(&[all, persistent, ("check", "tcp")]).unwrap_err().contains("needs a port"));
     assert!(parse(&[("sorry", "10.0.0.9:0")]).unwrap_err().contains("port 0 is only for"));
     let servers = ("server", "10.0.0.11,checkport=80");

@@ -60,7 +60,7 @@ impl NodeCore {
 
     pub(in crate::core) fn log_stopped_problem(&self, reason: &str) -> Problem {
         let message = text!(
-            "this node takes no part in the log any more: {reason}",
+            "this node no longer takes part in configuration replication: {reason}",
             reason = Text::quote(reason)
         );
         critical(node_warning(ProblemKind::LogStopped, &self.name_of(self.settings.me), message))

@@ -72,7 +72,7 @@ impl NodeCore {
             Incident::ExecutorKilled => node_warning(
                 ProblemKind::ExecutorUnavailable,
                 &me,
-                "this node's executor (lrmd) did not respond, and was killed to restart it",
+                "this node's executor (lrmd) did not respond, so it was killed to force a restart",
             ),
             Incident::SettingIgnored(why) => {
                 node_warning(ProblemKind::SettingIgnored, &me, Text::quote(why))

@@ -113,12 +113,12 @@ impl NodeCore {
                 Warning::OwnPause { ms, token_ms } => all.push(own(
                     ProblemKind::NodeStalled,
                     text!(
-                        "this node was stalled for {ms} ms, with a token of {token_ms} ms",
+                        "this node was stalled for {ms} ms, with a totem token of {token_ms} ms",
                         ms,
                         token_ms
                     ),
-                    "Give the node more CPU time or real-time scheduling, or raise token in \
-                     corosync.conf",
+                    "Give the node more CPU time or real-time scheduling, or raise the totem \
+                     token in corosync.conf",
                 )),
                 Warning::ControllerHung { ms } => all.push(node_warning(
                     ProblemKind::NodeStalled,
@@ -185,8 +185,8 @@ impl NodeCore {
                 }
                 Warning::Unheard { by } => all.extend(by.iter().map(|name| {
                     let message = text!(
-                        "heartbeats of {name} arrive here, but {name} does not receive those of \
-                         this node. They may be dropped by a firewall on {name}",
+                        "heartbeats of {name} arrive here, but {name} does not receive this \
+                         node's heartbeats. They may be dropped by a firewall on {name}",
                         name = Text::node(name)
                     );
                     blocked(name, message, OPEN_PORT)

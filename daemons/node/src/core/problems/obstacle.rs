@@ -21,9 +21,9 @@ impl NodeCore {
             CommitBlocker::NotCreated { waiting_for } => (
                 ObstacleKind::NotCreated,
                 format!(
-                    "this node has no log yet, because it is new, wiped, restored or moved from \
-                     Pacemaker, so its configuration may look empty: waiting for {}; start the \
-                     cluster there",
+                    "this node has no configuration database yet (it is new, wiped, restored or \
+                     moved from Pacemaker), so its configuration may look empty. It is waiting \
+                     for {}; start the cluster there",
                     self.names(&waiting_for)
                 ),
             ),
@@ -90,7 +90,7 @@ impl NodeCore {
             missing.iter().partition(|node| self.view.members.contains_key(node));
         if !emptied.is_empty() && !away.is_empty() {
             let text = format!(
-                "{} came back without the current log and cannot vote: start {}",
+                "{} came back without the current configuration and cannot vote: start {}",
                 self.names(&emptied),
                 self.names(&away)
             );
@@ -98,7 +98,7 @@ impl NodeCore {
         }
         if away.is_empty() {
             let text = format!(
-                "{} came back without the current log and cannot vote",
+                "{} came back without the current configuration and cannot vote",
                 self.names(&emptied)
             );
             return (ObstacleKind::ConfigurationMissing, text);
@@ -111,10 +111,10 @@ impl NodeCore {
         let advice = if missing.iter().all(was_stopped) {
             "they were stopped; type 'pcs cluster start --all'"
         } else if is_alone {
-            "this node receives no heartbeats, so they are off or this node is cut off (check its \
-             network and firewalls first)"
+            "this node receives no heartbeats, so either the missing nodes are off or this node \
+             is cut off (check its network and firewalls first)"
         } else {
-            "start them, unless this partition is cut off from them"
+            "start the missing nodes, unless this partition is cut off from them"
         };
         let (names, count) = (self.names(missing), missing.len());
         if count == voters {
@@ -124,7 +124,7 @@ impl NodeCore {
                 format!("the newest configuration is missing, only {names} can have it; {advice}");
             return (ObstacleKind::ConfigurationMissing, text);
         }
-        let text = format!("{count} of {voters} voters missing ({names}); {advice}");
+        let text = format!("{count} of {voters} voting nodes missing ({names}); {advice}");
         (ObstacleKind::VotersMissing, text)
     }
 

@@ -137,8 +137,8 @@ mod tests {
         let all = device_conditions("n1", &device);
         assert_eq!(
             all[0].problem.message,
-            "the quorum device q:5403 gives no vote: it already has a node with this cluster name \
-             and node ID (error 17)"
+            "the quorum device q:5403 gives no vote: another node with the same cluster name and \
+             node ID is already connected (error 17)"
         );
         assert_eq!(all[1].problem.kind, ProblemKind::HeuristicsFailed);
         assert!(all[1].problem.message.ends_with("exec_ping exited with status 1"));

@@ -14,7 +14,7 @@ impl NodeCore {
     pub(super) fn invalid_remote_tokens(&self) -> Vec<Condition> {
         let problem = |(text, nodes): (&str, Vec<&str>)| {
             let message = text!(
-                "{option}='{text}' of {nodes} is invalid, so the token of {token} applies",
+                "{option}='{text}' of {nodes} is invalid, so the totem token of {token} applies",
                 option = ATTRIBUTE,
                 text = Text::quote(text),
                 nodes = Text::list(nodes.iter().map(Text::node)),

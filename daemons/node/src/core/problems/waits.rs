@@ -283,8 +283,8 @@ fn unresponsive(node: &NodeName, fault: Fault) -> Problem {
         Fault::Connection => "its heartbeats arrive, but its messages do not",
     };
     let message = text!(
-        "the state of the resources on {node} is unknown: {cause}; they start elsewhere when \
-         {node} is fenced, or switched off",
+        "the state of the resources on {node} is unknown: {cause}. They cannot start elsewhere \
+         until {node} responds again, or is fenced or switched off",
         node,
         cause
     );

@@ -68,7 +68,10 @@ fn a_fault_of_the_host_names_its_cause_and_its_remedy() {
         check(&cluster, me, &parts);
     }
     let stopped = cluster.core(me).log_stopped_problem("full");
-    assert_eq!(stopped.to_string(), "this node takes no part in the log any more: full");
+    assert_eq!(
+        stopped.to_string(),
+        "this node no longer takes part in configuration replication: full"
+    );
 }
 
 #[test]

@@ -327,8 +327,11 @@ impl Facts<'_> {
         let silent: Vec<NodeId> = self.pings.silent_peers().collect();
         let here = self.view.members.keys().copied().filter(|node| !silent.contains(node));
         let here: Vec<String> = here.map(|node| self.name_of(node)).collect();
-        let cause =
-            if self.view.quorate { "The log cannot be written" } else { "There is no quorum" };
+        let cause = if self.view.quorate {
+            "The replicated configuration cannot be written"
+        } else {
+            "There is no quorum"
+        };
         if !is_known {
             let text = format!(
                 "{cause}, and this node knows no grant of ticket {}; nothing was done. Other nodes \

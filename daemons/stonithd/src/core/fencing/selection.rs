@@ -248,8 +248,8 @@ pub(in crate::core) fn distrust_reason(
     let name = &target.name;
     was_wrong.then(|| {
         format!(
-            "{device} is not used, because it reported success while {name} kept responding; \
-             correct the device with 'pcs stonith update', or, if it is correct, run 'pcs \
+            "{device} is not used, because it reported success while {name} kept responding. \
+             Correct the device with 'pcs stonith update'. If it is already correct, run 'pcs \
              stonith history cleanup {name}'"
         )
     })

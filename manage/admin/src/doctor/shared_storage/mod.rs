@@ -112,7 +112,10 @@ fn properties(facts: &Facts) -> Vec<Problem> {
              without quorum: the attempt times out, and the node is fenced",
             policy = Text::quote(policy)
         );
-        let remedy = set("Let nodes without quorum wait", "no-quorum-policy=freeze");
+        let remedy = set(
+            "Freeze resources instead of stopping them when quorum is lost",
+            "no-quorum-policy=freeze",
+        );
         problems.push(setting(Severity::Warning, message, remedy));
     }
     problems

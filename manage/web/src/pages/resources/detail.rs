@@ -186,7 +186,7 @@ fn banner(report: &ExplainReport) -> Markup {
                 " It shows what the cluster would do if it lost " (simulated.nodes_down.join(" and ")) ". "
             } @else { strong { "This is a past state." } " " }
             @if let Some(decision) = &report.decision {
-                "The state is the one on which " (decision.node) " decided at " (ui::time(decision.time)) "."
+                "This is the cluster state that " (decision.node) " used for its decision at " (ui::time(decision.time)) "."
             }
         }
     }

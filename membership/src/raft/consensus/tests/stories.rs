@@ -400,7 +400,7 @@ fn a_slow_disk_gives_leadership_away() {
     let write = world.write(0);
     world.run(1_500);
     assert!(world.leader().is_some_and(|leader| leader != 0));
-    assert!(world.nodes[0].warnings[0].contains("is asked to lead instead"));
+    assert!(world.nodes[0].warnings[0].contains("is asked to take over as DC"));
     assert_eq!(world.nodes[0].state, [write]);
 }
 
@@ -630,7 +630,7 @@ fn a_node_does_not_go_alone_if_the_voter_set_is_uncertain() {
     world.run(20);
     world.handle_event(1, Event::Condemned { node: NodeId(1), condemned: true });
     let why = world.core(1).why_not_alone(Licence::Fenced).expect("no licence");
-    assert!(why.contains("voters were being changed"), "{why}");
+    assert!(why.contains("was being changed"), "{why}");
 }
 
 #[test]

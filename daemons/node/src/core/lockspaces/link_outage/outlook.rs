@@ -34,7 +34,7 @@ impl Obstacle {
     fn describe(self, roster: &Roster<'_>) -> Text {
         match self {
             Self::SeveralNodes => {
-                "one fencing would not be enough, as after the failure of a switch".into()
+                "fencing one node would not be enough (a switch may have failed)".into()
             }
             Self::NoReport(node) => {
                 text!(
@@ -42,7 +42,7 @@ impl Obstacle {
                     node = Text::node(roster.name_of(node))
                 )
             }
-            Self::NoFencing => "fencing is disabled or has no device".into(),
+            Self::NoFencing => "fencing is disabled or no fence device is available".into(),
             Self::Quorum => "the other nodes might be left without quorum".into(),
             Self::Maintenance(node) => {
                 text!("{node} is in maintenance", node = Text::node(roster.name_of(node)))

@@ -156,7 +156,7 @@ fn a_hang_is_only_shown_if_one_fencing_may_not_end_it_or_in_maintenance_mode() {
             let text = hang(&cluster, 1).unwrap();
             assert!(text.contains("pcs stonith fence") && text.contains(reason), "{text}");
         };
-    check(FENCED, ALL, &[[1, 2], [1, 3], [2, 3]], "one fencing would not be enough");
+    check(FENCED, ALL, &[[1, 2], [1, 3], [2, 3]], "fencing one node would not be enough");
     // Node 3 runs an older version.
     check(FENCED, &[1, 2], SECOND_ALONE, "n3 is lost or runs an earlier version");
     check(maintenance, ALL, SECOND_ALONE, "n2 is in maintenance");
