@@ -55,7 +55,8 @@ pub(super) struct Visibility {
     visible: BTreeSet<String>,
     /// The hidden resources, constraints, alerts, nodes and transient attributes.
     hidden: BTreeSet<String>,
-    /// The other visible names: nodes, tickets and transient attributes.
+    /// The visible nodes and tickets. Attributes are left out, because the name of a readable
+    /// attribute such as `master-db` may contain a hidden name.
     others: BTreeSet<String>,
 }
 
@@ -78,13 +79,12 @@ impl Visibility {
         let (all, seen) = (names(document), names(readable));
         let hidden: BTreeSet<String> =
             all.difference(&seen).map(|(_, name)| (*name).to_owned()).collect();
-        let visible = |is_named: bool| {
-            let matching = seen
-                .iter()
-                .filter(|(kind, name)| NAMED.contains(kind) == is_named && !hidden.contains(*name));
+        let visible = |kinds: &[&str]| {
+            let matching =
+                seen.iter().filter(|(kind, name)| kinds.contains(kind) && !hidden.contains(*name));
             matching.map(|(_, name)| (*name).to_owned()).collect()
         };
-        Self { visible: visible(true), others: visible(false), hidden }
+        Self { visible: visible(&NAMED), others: visible(&["node_state", "ticket_state"]), hidden }
     }
 
     /// Returns `true` unless the node, ticket, attribute or other thing called `name` is hidden.
@@ -362,6 +362,14 @@ mod tests {
             assert!(!visibility.allows(text), "{text}");
         }
         assert!(visibility.allows("mariadb, db2 and web-db.") && visibility.allows(""));
+    }
+
+    #[test]
+    fn a_readable_attribute_does_not_reveal_a_hidden_resource() {
+        let document = DOCUMENT.replace("load", "master-db");
+        let readable = document.replace(r#"<primitive id="db"/>"#, "");
+        let [document, readable] = [document, readable].map(|text| cib::parse(&text).unwrap());
+        assert!(!Visibility::of(&document, &readable).allows("master-db"));
     }
 
     #[test]

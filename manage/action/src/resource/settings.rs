@@ -10,7 +10,7 @@ use crate::prelude::*;
 pub(crate) const COMMANDS: &[Command] = &[
     command("resource", "update", parse_update, UPDATE, "Change a resource").also("-f").checked_from(1),
     command("resource", "meta", parse_meta, META, "Change the meta attributes of a resource").also("-f").checked_from(1),
-    command("resource", "utilization", parse_utilization, "[<id> [<name>=<value>...]] [--output-format=cmd|json|text]", "Show or change the capacity that resources use").also("-f").when(|words| words.len() > 1),
+    command("resource", "utilization", parse_utilization, "[<id> [<name>=<value>...]]", "Show or change the capacity that resources use").also("-f").when(|words| words.len() > 1),
     command("resource", "description", parse_description, "<id> [<text>]", DESCRIBE).also("-f").when(has_text),
     command("stonith", "update", parse_update, UPDATE, "Change a fence device").also("-f").checked_from(1),
     command("stonith", "meta", parse_meta, META, "Change the meta attributes of a fence device").also("-f").checked_from(1),
@@ -129,9 +129,6 @@ pub struct ResourceUtilization {
 }
 
 fn parse_utilization(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
-    if !input.has("--plan") {
-        input.refuse(&["--output-format"], false)?;
-    }
     let (resource, rest) = input.first(words)?;
     input.require_kind(Kind::Resource, &words[..1], "")?;
     Ok(ResourceUtilization { resource, utilization: words::options(rest)? }.into())

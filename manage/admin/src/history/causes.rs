@@ -63,7 +63,9 @@ pub(super) fn assign(entries: &mut [Entry], is_contiguous: bool, scope: Option<&
             }
             JournalEvent::Operation { resource, node, action, .. } if action != "monitor" => {
                 let key = action_key(action.as_str().into(), resource.as_str(), node);
-                entries[at].cause = plans.close(entries, &key, causes.next(), is_contiguous);
+                // If the linked plan is not among the entries, the last plan is a different one.
+                let may_guess = is_contiguous && entries[at].caused_by.is_none();
+                entries[at].cause = plans.close(entries, &key, causes.next(), may_guess);
             }
             JournalEvent::SplitHealed { node, resources, .. } => {
                 let cause = cause_from(&entries[at], "it ran on both nodes".to_owned());
@@ -127,7 +129,7 @@ impl Plans<'_> {
         entries: &[Entry],
         key: &ActionKey,
         linked: Option<usize>,
-        is_contiguous: bool,
+        may_guess: bool,
     ) -> Option<Cause> {
         // An entry from before the linked plan is of an action that never ran.
         let is_current = |by: usize| linked.is_none_or(|plan| entries[by].id >= entries[plan].id);
@@ -135,7 +137,7 @@ impl Plans<'_> {
             return Some(cause);
         }
         let is_cut = |plan: &usize| matches!(&entries[*plan].event, Some(JournalEvent::Plan { actions, .. }) if actions.omitted > 0);
-        let plan = linked.or(self.last.filter(|plan| is_contiguous && is_cut(plan)))?;
+        let plan = linked.or(self.last.filter(|plan| may_guess && is_cut(plan)))?;
         choose(entries, plan, self.triggers.get(&plan)?, key, self.scope)
     }
 }

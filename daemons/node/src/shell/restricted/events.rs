@@ -1,6 +1,6 @@
 //! Filters one event by its typed fields.
 
-use model::journal::{JournalEvent, LockspaceEvent, Mention, Reason, split_client};
+use model::journal::{JournalEvent, LockspaceEvent, Mention, Reason, TicketEvent, split_client};
 use model::{NodeId, NodeName, WallTime};
 use serde::{Deserialize, Serialize};
 use status::events::{Event, Observer};
@@ -101,11 +101,13 @@ impl Visibility {
                 reason.iter_mut().for_each(|text| self.censor(text));
                 sees(node)
             }
-            E::FencingFailed { node, reason: text }
-            | E::Fenced { node, proof: text }
-            | E::QuorumDevice { node, device: _, change: _, reason: text } => {
+            E::FencingFailed { node, reason: text } | E::Fenced { node, proof: text } => {
                 self.censor(text);
                 sees(node)
+            }
+            E::QuorumDevice { node, device, change: _, reason } => {
+                self.censor(reason);
+                sees(node) && self.allows(device)
             }
             E::FencingRequested { node, action: _, user: _, client } => {
                 sees(node) && self.sees(split_client(client).0)
@@ -124,10 +126,13 @@ impl Visibility {
                 expected: _,
                 exec_time_ms: _,
                 plan: _,
-            }
-            | E::Server { resource, node, server: _, up: _, reason: text } => {
+            } => {
                 self.censor(text);
                 self.sees_resource(resource) && sees(node)
+            }
+            E::Server { resource, node, server, up: _, reason } => {
+                self.censor(reason);
+                self.sees_resource(resource) && sees(node) && self.allows(server)
             }
             E::FailCount { resource, node, operation: _, count: _ }
             | E::Cleared { resource, node, trigger: _, deleted: _ } => {
@@ -140,8 +145,10 @@ impl Visibility {
                 self.censor(reason);
                 self.sees(alert) && sees(node)
             }
-            E::Ticket { ticket, change: _, user: _, client } => {
-                self.sees(ticket) && self.sees(split_client(client).0)
+            E::Ticket { ticket, change, user: _, client } => {
+                let names_hidden = matches!(change, TicketEvent::Attributes(names)
+                    if !names.iter().all(|name| self.allows(name)));
+                !names_hidden && self.sees(ticket) && self.sees(split_client(client).0)
             }
             E::Lockspace(LockspaceEvent { change: _, lockspaces, nodes, reason, pause_ms: _ }) => {
                 reason.iter_mut().for_each(|text| self.censor(text));
@@ -205,6 +212,25 @@ mod tests {
         assert!(text(failure).unwrap().contains(WITHHELD));
         assert!(text(&failure.replace("db", "x")).unwrap().contains("no /run/x.sock"));
         assert_eq!(text(r#""kind":"warned","node":"ser1""#), None);
+    }
+
+    #[test]
+    fn a_host_or_an_attribute_with_a_hidden_name_hides_the_event() {
+        let server = |host| {
+            let fields = r#""kind":"server","resource":"web","node":"ser1","up":true,"reason":"""#;
+            text(&format!(r#"{fields},"server":"{host}:80""#)).is_some()
+        };
+        assert_eq!(["ser2", "ser3"].map(server), [true, false]);
+        let visibility = Visibility { hidden: ["db".to_owned()].into(), ..Visibility::default() };
+        let attribute = |name: &str| {
+            visibility.restrict(&mut JournalEvent::Ticket {
+                ticket: "site".to_owned(),
+                change: TicketEvent::Attributes(vec![name.to_owned()]),
+                user: String::new(),
+                client: "ser1/crm_ticket".to_owned(),
+            })
+        };
+        assert_eq!(["web-owner", "db-owner"].map(attribute), [true, false]);
     }
 
     #[test]
