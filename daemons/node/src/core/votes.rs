@@ -393,9 +393,9 @@ impl NodeCore {
                 )
             }
             Objection::Silent => format!(
-                "{name} is online but does not report the version of its configuration, so \
-                 nothing was done. Restart the cluster there, or stop that node and add it to the \
-                 list of lost nodes"
+                "{name} is online but does not report the version of its configuration. Restart \
+                 the cluster there, or stop that node and add it to the list of lost nodes; \
+                 nothing was done"
             ),
         };
         Outcome::refused(ExitCode::Quorum, text)
