@@ -73,8 +73,8 @@ fn an_invalid_director_command_is_refused_and_changes_nothing() {
         ),
         ("director create web 10.0.0.100:80 server=10.0.0.11 interval=0", "longer than 0"),
         ("director statsu", "no command 'statsu'; its commands are: status, "),
-        ("director list", "no command 'list', but: status, "),
-        ("director server append web 10.0.0.11", "no command 'append', but: add, "),
+        ("director list", "no command 'list'; its commands are: status, "),
+        ("director server append web 10.0.0.11", "no command 'append'; its commands are: add, "),
     ] {
         let text = home.pcs(line);
         assert!(text.contains(output) && text.contains("exit 1"), "{line}: {text}");

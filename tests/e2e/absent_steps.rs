@@ -13,7 +13,7 @@ pub(crate) const TESTS: &[Scenario] = &[
             crate::steps::execute(world, FORMING)?;
             world.crash(2)?;
             world.wait_online(0, 2)?;
-            let absent = [MEMBERS, FILES, OTHERS, STOPPED];
+            let absent = [MEMBERS, REMOTE, FILES, OTHERS, STOPPED];
             absent.iter().try_for_each(|table| crate::steps::execute(world, table))?;
             world.cluster.reboot(2)?;
             crate::steps::execute(world, RETURNED)?;
@@ -26,7 +26,8 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
 ];
 
-pub(crate) const TABLES: &[&[Step]] = &[FORMING, MEMBERS, FILES, OTHERS, STOPPED, DESTROYED];
+pub(crate) const TABLES: &[&[Step]] =
+    &[FORMING, MEMBERS, REMOTE, FILES, OTHERS, STOPPED, DESTROYED];
 
 /// The `pcs` commands that contact other hosts although their help lists no option for doing so.
 pub(crate) const MULTI_HOST_COMMANDS: &[&str] = &[
@@ -63,6 +64,7 @@ const FORMING: &[Step] = &[
          totem token=1000 --start --wait=90",
         &["ser3: Cluster started"],
     ),
+    succeeds(0, "pcs host auth far addr=172.25.0.3 -u hacluster -p laboratory", &[]),
     succeeds(0, "pcs property set stonith-enabled=false", &[]),
     succeeds(0, "pcs config backup /run/all", &[]),
     // Make connections to the stopped host fail immediately. Otherwise each command would wait for
@@ -117,6 +119,35 @@ const MEMBERS: &[Step] =
         fails(0, "pcs cluster node delete ser3", &[SKIP]).then(1, FILE, &["ser3"]),
         fails(0, "pcs cluster node clear ser3", &["is in corosync.conf"]),
     ];
+
+const SKIP_FAR: &str = "far (No route to host), use --skip-offline to override";
+const RESOURCES: &str = "cibadmin --query --scope resources";
+const IS_MEMBER: &str = "'ser2' is a cluster node";
+
+/// `far` is another name for the host that is down.
+const REMOTE: &[Step] = &[
+    fails(0, "pcs cluster node add-remote far", &[SKIP_FAR]).then_absent(0, RESOURCES, "far"),
+    succeeds(0, "pcs cluster node add-remote far meta target-role=Stopped --skip-offline", &[]),
+    fails(0, "pcs cluster node delete-remote far", &[SKIP_FAR]),
+    fails(0, "pcs cluster node remove-remote far", &[SKIP_FAR]).then(0, RESOURCES, &["far"]),
+    succeeds(0, "pcs cluster node remove-remote far --skip-offline", &[])
+        .then_absent(0, RESOURCES, "far"),
+    succeeds(0, "pcs resource create vm ocf:heartbeat:Dummy --disabled", &[]),
+    fails(0, "pcs cluster node add-guest far vm", &[SKIP_FAR]).then_absent(0, RESOURCES, "far"),
+    succeeds(0, "pcs cluster node add-guest far vm --skip-offline", &[]),
+    fails(0, "pcs cluster node delete-guest far", &[SKIP_FAR]),
+    fails(0, "pcs cluster node remove-guest far", &[SKIP_FAR]).then(0, RESOURCES, &["far"]),
+    succeeds(0, "pcs cluster node remove-guest far --skip-offline", &[])
+        .then_absent(0, RESOURCES, "far"),
+    // No command turns a cluster node into a remote node.
+    fails(0, "pcs cluster node add-remote ser2", &[IS_MEMBER]),
+    fails(0, "pcs cluster node add-remote ser2 --force", &[IS_MEMBER]),
+    fails(0, "pcs cluster node add-remote ser2 --plan", &[IS_MEMBER]),
+    fails(0, "pcs resource create ser2 ocf:pacemaker:remote --force", &[IS_MEMBER]),
+    fails(0, "pcs resource meta vm remote-node=ser2 --force", &["ser2"])
+        .then_absent(0, RESOURCES, "ser2"),
+    succeeds(0, "pcs resource delete vm", &[]),
+];
 
 const FILES: &[Step] = &[
     fails(0, "pcs cluster link add ser1=172.25.1.1 ser2=172.25.1.2 ser3=172.25.1.3", &[SKIP])

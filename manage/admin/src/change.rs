@@ -12,6 +12,7 @@ use pcs::without_quorum::Decision;
 use stonithd::core::repair;
 use wire::tools::action::{Decide, Kind, decide};
 
+use crate::hosts::HostsError;
 use crate::plan::DryRun;
 use crate::progress::ConfigWarning;
 use crate::{ConfigVersion, Error, Progress, Result, Session, Source};
@@ -56,7 +57,24 @@ impl Session {
             return Err(Error::Rejected { reports: env.reports, cause });
         }
         let after = env.cib;
+        self.refuse_members_as_remote_nodes(&before, &after)?;
         self.require_features(&before, &after)
+    }
+
+    /// Fails if a change gives a new remote or guest node the name of a cluster node. The failure of
+    /// its connection would count as a failure of that node, and have it fenced.
+    ///
+    /// A file is not checked, because it may be meant for a cluster with other nodes.
+    fn refuse_members_as_remote_nodes(&self, before: &Element, after: &Element) -> Result {
+        if !self.is_live() {
+            return Ok(());
+        }
+        let (old, new) = (pcs::remote::names(before), pcs::remote::names(after));
+        let taken = pcs::node::nodes(before)
+            .into_iter()
+            .filter(|node| node.kind.as_deref() != Some("remote"))
+            .find(|node| new.contains(&node.uname) && !old.contains(&node.uname));
+        taken.map_or(Ok(()), |node| Err(HostsError::IsClusterNode { name: node.uname }.into()))
     }
 
     /// Runs a function from the `pcs` crate on `cib`, and returns the resulting CIB without
@@ -96,6 +114,7 @@ impl Session {
             if !violations.is_empty() {
                 return Err(Error::Invalid { violations });
             }
+            self.refuse_members_as_remote_nodes(before, after)?;
             self.require_features(before, after)?;
             self.warn_of_arbitrators(before, after);
             self.warn_of_ambiguous_devices(before, after);

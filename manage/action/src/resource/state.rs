@@ -55,7 +55,10 @@ impl ResourceDelete {
 
 impl Definition for ResourceDelete {
     fn title(&self) -> String {
-        format!("Delete {}", names(&*self.resource, "resources"))
+        match self.resource.is_empty() {
+            true => "Delete resources".to_owned(),
+            false => format!("Delete {}", names(&*self.resource, "resources")),
+        }
     }
 
     fn equivalent(&self, cib: &Element) -> Option<Vec<Action>> {

@@ -45,6 +45,11 @@ pub enum HostsError {
     )]
     IsRemoteNode { name: String },
     #[error(
+        "'{name}' is a cluster node, so a remote or guest node cannot have this name. Choose \
+         another name, or first run 'pcs cluster node remove {name}'"
+    )]
+    IsClusterNode { name: String },
+    #[error(
         "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
          rename-corosync {old} {new}' first"
     )]

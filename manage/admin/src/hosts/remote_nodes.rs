@@ -112,8 +112,9 @@ impl Session {
         force: bool,
         add: impl FnOnce(&mut pcs::Environment<'_>) -> pcs::Outcome,
     ) -> Result<Vec<u8>> {
-        self.check_new_hosts(hosts, force)?;
+        // Report first what `force` cannot override.
         self.check_change(add)?;
+        self.check_new_hosts(hosts, force)?;
         let path = self.host().paths.pacemaker_authkey();
         match std::fs::read(&path) {
             Ok(key) => Ok(key),
