@@ -52,7 +52,7 @@ pub(crate) const DIRECTORS: &[Step] = &[
         "drained",
     ),
     succeeds(1, "pcs director config W", &["server=172.25.0.1"]),
-    fails(0, "pcs director server W", &["no command 'W', but: add"]),
+    fails(0, "pcs director server W", &["no command 'W'; its commands are: add"]),
     succeeds(0, "pcs director server add W 172.25.0.3", &[]).then(
         1,
         "pcs director status",
