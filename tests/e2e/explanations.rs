@@ -252,8 +252,9 @@ fn timeout(world: &World) -> TestResult {
     let text = world.run_ok(0, "pcs resource explain disk")?.stdout;
     let time = text.split_once("It failed on ser1 at ").and_then(|(_, rest)| rest.split_once('.'));
     let Some((time, _)) = time else { return fail_test(text) };
-    let failed = "pcs status | grep 'disk.* ser1 '";
-    world.expect_output(0, failed, &[time])?;
+    // The list of failed actions shows the same time, in Pacemaker's format.
+    let listed = world.run_ok(0, &format!("date -d '{time}' '+%a %b %e %T %Y'"))?.stdout;
+    world.expect_output(0, "pcs status | grep 'disk start on ser1 '", &[listed.trim()])?;
     let disk = &json(world, "disk")?["resources"][0];
     ensure(
         disk["failures"][0]["fail_count"] == 1_000_000 && disk["cause"]["kind"] == "failure",
