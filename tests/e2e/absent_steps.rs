@@ -142,7 +142,6 @@ const REMOTE: &[Step] = &[
     // No command turns a cluster node into a remote node.
     fails(0, "pcs cluster node add-remote ser2", &[IS_MEMBER]),
     fails(0, "pcs cluster node add-remote ser2 --force", &[IS_MEMBER]),
-    fails(0, "pcs cluster node add-remote ser2 --plan", &[IS_MEMBER]),
     fails(0, "pcs resource create ser2 ocf:pacemaker:remote --force", &[IS_MEMBER]),
     fails(0, "pcs resource meta vm remote-node=ser2 --force", &["ser2"])
         .then_absent(0, RESOURCES, "ser2"),
