@@ -79,6 +79,11 @@ pub(super) type Parser<T> = fn(&mut std::vec::IntoIter<&str>) -> Option<T>;
 /// Returns the parts of `text` that take the place of each `{…}` in `template`, or `None` if the
 /// rest of the text differs from the template.
 pub(super) fn captures<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
+    // Most templates differ from the text at their end, which is much cheaper to compare.
+    let last_field = template.bytes().rposition(|byte| byte == b'}');
+    if !text.ends_with(&template[last_field.map_or(0, |at| at + 1)..]) {
+        return None;
+    }
     let mut parts = template.split('{');
     let mut rest = text.strip_prefix(parts.next()?)?;
     let mut values = Vec::new();
