@@ -357,6 +357,11 @@ fn an_error_names_its_field() {
                 "value",
                 false,
             ),
+            (
+                json!({"action": "bundle.create", "bundle": "b", "container_type": "x", "container": {"image": "i"}}),
+                "container_type",
+                false,
+            ),
             (location("ser1", "much"), "score", false),
             (director("10.0.0.999:80", "10.0.0.11"), "addresses", false),
             (director("10.0.0.100:80", "10.0.0.999"), "servers", false),
@@ -393,6 +398,10 @@ fn a_secret_is_never_shown_and_its_mask_keeps_it() {
         let error = plan(&home, vault("bad-sesame")).unwrap_err();
         assert!(!format!("{error} {error:?}").contains("sesame"), "{error:?}");
         assert_eq!(error.field_errors()[0].field, "pin");
+
+        let setup = json!({"action": "cluster.setup", "name": "c", "nodes": ["n"], "totem": {"token": "soon"}});
+        let error = plan(&home, setup).unwrap_err();
+        assert!(error.to_string().contains("'soon'"), "{error}");
 
         apply(&home, vault("open-sesame")).unwrap();
         let before = configuration(&home);

@@ -89,8 +89,9 @@ pub(super) fn of_message(message: &Message) -> Vec<Culprit> {
         | Message::MutuallyExclusive { names, .. } => {
             return names.iter().map(|name| Culprit::named(name)).collect();
         }
-        Message::InvalidOptionValue { name, .. }
-        | Message::DeprecatedOption { name, .. }
+        // pcs names some arguments in words, such as "container type".
+        Message::InvalidOptionValue { name, .. } => Culprit::Named(name.replace(' ', "_")),
+        Message::DeprecatedOption { name, .. }
         | Message::ParameterEmpty { name }
         | Message::ValueNotUnique { name, .. }
         | Message::UtilizationNotInteger { name, .. }

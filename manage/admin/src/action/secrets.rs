@@ -106,7 +106,10 @@ impl Observer for Filter {
 /// Returns the name by which `model::secret` judges a value. It is empty for one without a name.
 fn secret_name<'v>(action: &Action, value: &'v values::Value) -> &'v str {
     let is_recipient = matches!(action, Action::RecipientAdd(_) | Action::RecipientUpdate(_));
+    // The `token` of corosync.conf is a time.
+    let is_corosync = matches!(action, Action::ClusterSetup(_) | Action::CorosyncUpdate(_));
     match value.is_option {
+        true if is_corosync => "",
         true => &value.field,
         false if is_recipient && value.field == "value" => "recipient",
         false => "",

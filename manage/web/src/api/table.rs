@@ -95,8 +95,9 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
         .query(changes::PARAMETERS),
     Endpoint::get::<Task>(v1!("tasks/{id}"), "getTask", changes::task)
         .summary("Returns the progress or the result of a change that has returned 202."),
-    Endpoint::of_pcsd(v1!("events"), "streamEvents", "text/event-stream")
-        .summary("Streams the events. The data of each is a line of `systole events --json`."),
+    Endpoint::of_pcsd(v1!("events"), "streamEvents", "text/event-stream").summary(
+        "Streams the events. The data of each is a JSON object with `kind`, `time` and `text`.",
+    ),
     Endpoint::get::<String>(v1!("metrics"), "getMetrics", reads::metrics)
         .summary("Returns the metrics for Prometheus, even if the cluster is not running.")
         .response(Body::Text("text/plain")),
