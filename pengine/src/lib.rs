@@ -42,7 +42,9 @@ pub use read::node_status::{
     ABSENT_ATTRIBUTE, QUARANTINE_ATTRIBUTE, RECONNECTING_ATTRIBUTE, SLOW_ATTRIBUTE,
     UNREACHABLE_ATTRIBUTE, lists_left_running,
 };
-pub use read::remote_names::{all_history_ids, history_ids, remote_nodes, replica_endpoint};
+pub use read::remote_names::{
+    NameConflict, all_history_ids, history_ids, remote_nodes, replica_endpoint,
+};
 pub use read::remote_reach::{
     IF_ACTIVE, MAY_CONNECT_ATTRIBUTE, NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE,
     UNREACHABLE_FROM_ATTRIBUTE, remote_endpoint, reserved_for, unreachable_from,

@@ -122,8 +122,7 @@ const MEMBERS: &[Step] =
 
 const SKIP_FAR: &str = "far (No route to host), use --skip-offline to override";
 const RESOURCES: &str = "cibadmin --query --scope resources";
-const REFUSED_BY_DC: &str = "is the name of a cluster node";
-const IS_MEMBER: &str = "'ser2' is a cluster node";
+const IS_MEMBER: &str = "is the name of a cluster node";
 
 /// `far` is another name for the host that is down.
 const REMOTE: &[Step] = &[
@@ -146,14 +145,14 @@ const REMOTE: &[Step] = &[
     fails(0, "pcs resource create ser2 ocf:pacemaker:remote --force", &[IS_MEMBER]),
     fails(0, "pcs resource meta vm remote-node=ser2 --force", &["ser2"])
         .then_absent(0, RESOURCES, "ser2"),
-    exits_with(0, "crm_resource -r vm --meta -p remote-node -v ser2", 2, &[REFUSED_BY_DC])
+    exits_with(0, "crm_resource -r vm --meta -p remote-node -v ser2", 2, &[IS_MEMBER])
         .then_absent(0, RESOURCES, "ser2"),
     exits_with(
         1,
         "cibadmin -C -o resources -X \
          '<primitive id=\"SER2\" class=\"ocf\" provider=\"pacemaker\" type=\"remote\"/>'",
         2,
-        &[REFUSED_BY_DC],
+        &[IS_MEMBER],
     )
     .then_absent(0, RESOURCES, "SER2"),
     succeeds(0, "pcs resource delete vm", &[]),

@@ -230,7 +230,8 @@ fn other_key(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["cannot use the key"])?;
     world.until_idle(0)?;
-    world.expect_failure(0, "pcs cluster node add-remote ser4", &["'pacemaker_remote'"])?;
+    world.run_ok(0, "pcs host auth twin addr=172.25.0.4 -u hacluster -p laboratory")?;
+    world.expect_failure(0, "pcs cluster node add-remote twin", &["'pacemaker_remote'"])?;
     each_node(world, "cat /run/key > /etc/pacemaker/authkey")?;
     world.run_ok(0, "pcs resource update ser4 port=3999 op start timeout=3s --force")?;
     world.run_ok(0, "pcs resource cleanup ser4")?;

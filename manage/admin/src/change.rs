@@ -9,6 +9,7 @@ use client::cib_source::{self, SourceError};
 use model::ExitCode;
 use pcs::Environment;
 use pcs::without_quorum::Decision;
+use pengine::NameConflict;
 use stonithd::core::repair;
 use wire::tools::action::{Decide, Kind, decide};
 
@@ -61,20 +62,11 @@ impl Session {
         self.require_features(&before, &after)
     }
 
-    /// Fails if a change gives a new remote or guest node the name of a cluster node. The failure of
-    /// its connection would count as a failure of that node, and have it fenced.
-    ///
-    /// A file is not checked, because it may be meant for a cluster with other nodes.
+    /// Fails if a change adds a [`NameConflict`]. The DC checks that too, but not in a plan, and not
+    /// if it runs an older version. A file may be meant for a cluster with other nodes.
     fn refuse_members_as_remote_nodes(&self, before: &Element, after: &Element) -> Result {
-        if !self.is_live() {
-            return Ok(());
-        }
-        let (old, new) = (pcs::remote::names(before), pcs::remote::names(after));
-        let taken = pcs::node::nodes(before)
-            .into_iter()
-            .filter(|node| node.kind.as_deref() != Some("remote"))
-            .find(|node| new.contains(&node.uname) && !old.contains(&node.uname));
-        taken.map_or(Ok(()), |node| Err(HostsError::IsClusterNode { name: node.uname }.into()))
+        let conflict = self.is_live().then(|| NameConflict::added(before, after)).flatten();
+        conflict.map_or(Ok(()), |conflict| Err(HostsError::IsClusterNode(conflict).into()))
     }
 
     /// Runs a function from the `pcs` crate on `cib`, and returns the resulting CIB without

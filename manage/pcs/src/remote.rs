@@ -37,7 +37,7 @@ fn report_manual_steps(env: &mut Environment<'_>, hosts: &[String], is_adding: b
 }
 
 /// Returns the names of remote and guest nodes.
-pub fn names(cib: &Element) -> Vec<String> {
+fn names(cib: &Element) -> Vec<String> {
     let guests = node::guests(cib).into_iter().map(|(name, _)| name);
     node::remotes(cib).into_iter().chain(guests).collect()
 }

@@ -26,7 +26,7 @@ pub(crate) fn check_all(all: &mut Constrained) {
     let Some(status) = document.child("status") else { return };
     let by_name = by_name(&all.cluster);
     for state in status.children_named("node_state") {
-        let Some(node) = all.cluster.find_node(state.id(), state.get("uname")) else { continue };
+        let Some(node) = all.cluster.node_of_state(state) else { continue };
         let host = &all.cluster[node];
         let available =
             host.online && !host.shutdown && !host.unclean && !host.standby && !host.maintenance;

@@ -9,6 +9,7 @@ use crate::basics::built_in::BuiltIn;
 use crate::basics::index::{NodeIx, ResourceIx};
 use crate::basics::plan::Level;
 use crate::read::bundle_recipe::{Recipe, ReplicaAddress};
+use crate::read::remote_names::is_cluster_node;
 use crate::read::unpacked::Unpacked;
 use crate::state::bundle::{Bundle, Replica};
 use crate::state::cluster::{Resource, Variant};
@@ -174,14 +175,19 @@ fn node_name(
 ) -> String {
     let cluster = &mut unpacked.cluster;
     let name = recipe.node_name(place);
-    if !cluster.resources.iter().any(|other| other.parent.is_none() && other.id == name) {
+    let owner = if cluster.resources.iter().any(|other| other.parent.is_none() && other.id == name)
+    {
+        "resource"
+    } else if is_cluster_node(&cluster.document, &name) {
+        "cluster node"
+    } else {
         return name;
-    }
+    };
     let other = format!("pcmk-internal-{}-remote-{}", cluster[child].id, place.number);
     cluster.add_message(
         Level::Warning,
         format!(
-            "A replica's node is called {other} because {name} is a resource; rename that resource"
+            "A replica's node is called {other} because {name} is a {owner}; rename that {owner}"
         ),
     );
     other

@@ -13,6 +13,7 @@ use crate::basics::plan::{Level, Options};
 use crate::basics::role::Role;
 use crate::basics::rules::{Context, Pairs, Zone};
 use crate::basics::values;
+use crate::read::remote_names::{NameConflict, is_cluster_node};
 use crate::read::unpacked::{
     Unpacked, add_own_score, add_score, amounts, special_attributes, target_role,
 };
@@ -28,6 +29,7 @@ const INSTANCES_MAX: usize = 1000;
 
 /// Unpacks the CIB, including its status section.
 pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Unpacked {
+    let conflicts = NameConflict::all(document);
     let document = Arc::new(crate::read::remote::with_connections(document));
     let now = match document.get("execution-date").and_then(|text| text.parse::<i64>().ok()) {
         Some(date) if !options.time_is_set => date,
@@ -78,6 +80,9 @@ pub(crate) fn unpack(document: &Element, now: WallTime, options: &Options) -> Un
     if let Some(when) = next {
         unpacked.cluster.recheck(when);
     }
+    for conflict in conflicts {
+        unpacked.cluster.add_message(Level::Error, format!("Ignoring a connection: {conflict}"));
+    }
     unpacked.nodes();
     unpacked.resources();
     unpacked.tags();
@@ -101,7 +106,9 @@ impl Unpacked {
                 continue;
             }
             let name = name.unwrap_or(id);
-            if cluster.arbitrators.iter().any(|arbitrator| arbitrator.name == name) {
+            if cluster.arbitrators.iter().any(|arbitrator| arbitrator.name == name)
+                || (kind == "remote" && is_cluster_node(&document, name))
+            {
                 continue;
             }
             let mut node = Node {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use cib::Element;
 
+use crate::basics::entry::{Entry, base_name};
 use crate::basics::index::NodeIx;
 use crate::basics::pairs;
 use crate::basics::plan::Level;
@@ -11,6 +12,7 @@ use crate::basics::role::Role;
 use crate::basics::rules::{Context, Pairs};
 use crate::basics::task;
 use crate::basics::values;
+use crate::read::history::active_span;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 use crate::state::node::RouterNeed;
@@ -53,6 +55,9 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     while unpack_histories(unpacked, status, false) {}
     let fencing = unpacked.cluster.properties.fencing;
     unpack_histories(unpacked, status, fencing);
+    for state in status.children_named("node_state") {
+        hold_resources_of_hidden_node(&mut unpacked.cluster, state);
+    }
     for container in std::mem::take(&mut unpacked.cluster.stop_needed) {
         if let Some(node) = unpacked.cluster.current_node(container) {
             let Unpacked { cluster, book, .. } = unpacked;
@@ -79,6 +84,27 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     }
 }
 
+/// Stops managing the resources that run on a remote node whose name a cluster node has taken, and
+/// its connection. No plan can address that node, so they cannot be stopped, and must not start
+/// elsewhere.
+fn hold_resources_of_hidden_node(cluster: &mut Cluster, state: &Element) {
+    let name = state.get("uname");
+    if cluster.node_of_state(state).is_some() || cluster.find_node(state.id(), name).is_none() {
+        return;
+    }
+    let is_active = |history: &&Element| {
+        let (start, stop) = active_span(&Entry::oldest_first(history));
+        start > stop
+    };
+    let histories = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
+    let active: Vec<&str> =
+        histories.filter(is_active).filter_map(Element::id).map(base_name).collect();
+    for rsc in cluster.resources.iter_mut().filter(|_| !active.is_empty()) {
+        let id = base_name(&rsc.id);
+        rsc.managed &= !active.contains(&id) && name != Some(id);
+    }
+}
+
 /// Returns `true` if the history in a `node_state` lists the resources that the node left running
 /// when its cluster services were stopped.
 ///
@@ -86,10 +112,6 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
 /// identifies the node's executor, to 0. Pacemaker never writes that attribute.
 pub fn lists_left_running(state: &Element) -> bool {
     state.get("hands-id").is_some_and(|id| id.bytes().all(|digit| digit == b'0'))
-}
-
-fn find(cluster: &Cluster, state: &Element) -> Option<NodeIx> {
-    cluster.find_node(state.id(), state.get("uname"))
 }
 
 fn unpack_transient_attributes(cluster: &mut Cluster, node: NodeIx, state: &Element) {
@@ -130,7 +152,7 @@ fn unpack_transient_attributes(cluster: &mut Cluster, node: NodeIx, state: &Elem
 
 fn node_state(unpacked: &mut Unpacked, state: &Element) {
     let cluster = &mut unpacked.cluster;
-    let Some(node) = find(cluster, state) else { return };
+    let Some(node) = cluster.node_of_state(state) else { return };
     if cluster[node].remote {
         cluster[node].was_fenced = values::truth(state.get("node_fenced"))
             || state.get("node_fenced").and_then(values::number).is_some_and(|n| n > 0);
@@ -307,7 +329,7 @@ fn unpack_histories(unpacked: &mut Unpacked, status: &Element, all: bool) -> boo
     let mut any = false;
     for state in status.children_named("node_state") {
         let cluster = &mut unpacked.cluster;
-        let Some(node) = find(cluster, state) else { continue };
+        let Some(node) = cluster.node_of_state(state) else { continue };
         if cluster[node].unpacked {
             continue;
         }

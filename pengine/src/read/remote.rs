@@ -6,6 +6,7 @@ use cib::Element;
 
 use crate::basics::index::NodeIx;
 use crate::basics::rules::{Context, Pairs};
+use crate::read::remote_names::{is_cluster_node, is_connection};
 use crate::state::cluster::Cluster;
 use crate::state::node::Node;
 
@@ -33,7 +34,8 @@ pub(super) fn primitives(document: &Element) -> Vec<&Element> {
     found
 }
 
-/// Returns a copy of the CIB with the implicit connection resources of guest nodes added.
+/// Returns a copy of the CIB with the implicit connection resources of guest nodes added, and without
+/// the connections that have the name of a cluster node.
 pub(crate) fn with_connections(document: &Element) -> Element {
     let mut connections = Vec::new();
     for primitive in primitives(document) {
@@ -48,15 +50,32 @@ pub(crate) fn with_connections(document: &Element) -> Element {
         let taken = document
             .at(&["configuration", "resources"])
             .is_some_and(|resources| resources.find_id(name).is_some());
-        if !taken {
+        if !taken && !is_cluster_node(document, name) {
             connections.push(connection(name, container, &meta));
         }
     }
-    let mut document = document.clone();
+    let mut document = without_conflicts(document);
     if let (false, Some(resources)) =
         (connections.is_empty(), document.at_mut(&["configuration", "resources"]))
     {
         connections.into_iter().for_each(|connection| resources.push(connection));
+    }
+    document
+}
+
+/// Returns a copy of the CIB without the connection resources that have the name of a cluster node.
+fn without_conflicts(original: &Element) -> Element {
+    let is_conflict = |one: &Element| {
+        is_connection(one) && one.id().is_some_and(|id| is_cluster_node(original, id))
+    };
+    let mut document = original.clone();
+    if primitives(original).into_iter().any(is_conflict)
+        && let Some(resources) = document.at_mut(&["configuration", "resources"])
+    {
+        resources.retain_children(|one| !is_conflict(one));
+        for group in resources.children_mut().filter(|one| one.name() == "group") {
+            group.retain_children(|one| !is_conflict(one));
+        }
     }
     document
 }
@@ -112,18 +131,9 @@ pub(crate) fn connection(name: &str, container: &str, meta: &Pairs) -> Element {
 /// Adds a node for each remote or guest connection resource.
 pub(crate) fn add_nodes(cluster: &mut Cluster) {
     let document = Arc::clone(&cluster.document);
-    for primitive in primitives(&document) {
-        let name = if primitive.get("class") == Some("ocf")
-            && primitive.get("provider") == Some("pacemaker")
-            && primitive.get("type") == Some("remote")
-        {
-            primitive.id().map(str::to_owned)
-        } else {
-            None
-        };
-        if let Some(name) = name {
-            add_node(cluster, &name);
-        }
+    let connections = primitives(&document).into_iter().filter(|one| is_connection(one));
+    for name in connections.filter_map(Element::id) {
+        add_node(cluster, name);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Lists the remote nodes and the parts of bundles in a configuration without unpacking it.
 
 use std::collections::BTreeMap;
+use std::fmt;
 
 use cib::Element;
 use model::remote::Endpoint;
@@ -12,28 +13,78 @@ use crate::read::remote::{meta, primitives};
 /// The most replicas of one bundle that are listed.
 const REPLICAS_MAX: usize = 10_000;
 
+/// A resource that would define a remote or guest node with the name of a cluster node.
+///
+/// A failure of its connection would count as a failure of the cluster node, and have that node
+/// fenced. So a change may not add a conflict, and a resource that has one defines no node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NameConflict {
+    /// The name that the resource asks for.
+    pub name: NodeName,
+    /// The resource that would contain a guest node, or `None` for a remote node.
+    pub container: Option<ResourceId>,
+}
+
+impl NameConflict {
+    /// Returns all conflicts in `document`.
+    pub fn all(document: &Element) -> impl Iterator<Item = Self> {
+        let taken = requested_nodes(document).filter(|(name, _)| is_cluster_node(document, name));
+        taken.map(|(name, container)| Self { name: name.as_str().into(), container })
+    }
+
+    /// Returns a conflict that a change from `before` to `after` adds.
+    pub fn added(before: &Element, after: &Element) -> Option<Self> {
+        Self::all(after).find(|new| Self::all(before).all(|old| old != *new))
+    }
+}
+
+impl fmt::Display for NameConflict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = &self.name;
+        write!(
+            f,
+            "'{name}' is the name of a cluster node, so a remote or guest node cannot have it"
+        )
+    }
+}
+
+/// Returns `true` if `name` identifies a cluster node. Fencing ignores the letter case of a name,
+/// and the scheduler also finds a node by its ID.
+pub(super) fn is_cluster_node(document: &Element, name: &str) -> bool {
+    let nodes = document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
+    nodes.filter(|node| node.get("type") != Some("remote")).any(|node| {
+        node.id() == Some(name)
+            || node.get("uname").is_some_and(|own| own.eq_ignore_ascii_case(name))
+    })
+}
+
+/// Returns the remote and guest nodes that the primitives ask for, each with its container.
+fn requested_nodes(document: &Element) -> impl Iterator<Item = (String, Option<ResourceId>)> {
+    primitives(document).into_iter().filter_map(|primitive| {
+        let id = primitive.id()?;
+        if is_connection(primitive) {
+            let container = meta(document, primitive).get("container").map(|id| id.as_str().into());
+            return Some((id.to_owned(), container));
+        }
+        primitive.child("meta_attributes")?;
+        let name = meta(document, primitive).get("remote-node")?.clone();
+        let is_free = document.at(&["configuration", "resources"])?.find_id(&name).is_none();
+        is_free.then(|| (name, Some(id.into())))
+    })
+}
+
 /// Returns the remote nodes, guest nodes and bundle nodes that `document` defines. The value is the
 /// resource that contains the node, or `None` for a remote node.
 pub fn remote_nodes(document: &Element) -> BTreeMap<NodeName, Option<ResourceId>> {
-    let mut nodes = BTreeMap::new();
+    let mut nodes: BTreeMap<_, _> = requested_nodes(document)
+        .filter(|(name, _)| !is_cluster_node(document, name))
+        .map(|(name, container)| (name.as_str().into(), container))
+        .collect();
     let Some(resources) = document.at(&["configuration", "resources"]) else { return nodes };
-    for primitive in primitives(document) {
-        let Some(id) = primitive.id() else { continue };
-        if is_connection(primitive) {
-            let container = meta(document, primitive).get("container").map(|id| id.as_str().into());
-            nodes.insert(id.into(), container);
-        } else if primitive.child("meta_attributes").is_some()
-            && let Some(name) = meta(document, primitive).get("remote-node")
-            && resources.find_id(name).is_none()
-        {
-            nodes.insert(name.as_str().into(), Some(id.into()));
-        }
-    }
     for recipe in resources.children_named("bundle").filter_map(read_bundle) {
         for place in recipe.replica_addresses() {
             let container = Some(recipe.container_id(&place).into());
-            nodes
-                .extend(node_name(resources, &recipe, &place).map(|name| (name.into(), container)));
+            nodes.extend(node_name(document, &recipe, &place).map(|name| (name.into(), container)));
         }
     }
     nodes
@@ -46,10 +97,10 @@ pub(super) fn is_connection(primitive: &Element) -> bool {
 }
 
 /// Returns the names of a bundle's nodes.
-pub(super) fn replica_nodes(resources: &Element, bundle: &Element) -> Vec<String> {
+pub(super) fn replica_nodes(document: &Element, bundle: &Element) -> Vec<String> {
     let Some(recipe) = read_bundle(bundle) else { return Vec::new() };
     let places = recipe.replica_addresses();
-    places.iter().filter_map(|place| node_name(resources, &recipe, place)).collect()
+    places.iter().filter_map(|place| node_name(document, &recipe, place)).collect()
 }
 
 /// Returns the address of the bundle node `name`, whose container runs on the node `host`.
@@ -57,7 +108,7 @@ pub fn replica_endpoint(document: &Element, name: &str, host: &str) -> Option<En
     let resources = document.at(&["configuration", "resources"])?;
     resources.children_named("bundle").filter_map(read_bundle).find_map(|recipe| {
         let is_meant =
-            |place: &ReplicaAddress| node_name(resources, &recipe, place).as_deref() == Some(name);
+            |place: &ReplicaAddress| node_name(document, &recipe, place).as_deref() == Some(name);
         let place = recipe.replica_addresses().into_iter().find(is_meant)?;
         let host = place.address.unwrap_or_else(|| host.to_owned());
         Some(Endpoint { host, port: recipe.port().parse().ok()? })
@@ -68,16 +119,16 @@ pub fn replica_endpoint(document: &Element, name: &str, host: &str) -> Option<En
 /// primitives, and for a bundle also its containers, addresses and connections.
 pub fn history_ids(document: &Element, id: &str) -> Vec<String> {
     let Some(resources) = document.at(&["configuration", "resources"]) else { return Vec::new() };
-    resources.find_id(id).map(|resource| ids_within(resources, resource)).unwrap_or_default()
+    resources.find_id(id).map(|resource| ids_within(document, resource)).unwrap_or_default()
 }
 
 /// Returns the [`history_ids`] of all resources.
 pub fn all_history_ids(document: &Element) -> Vec<String> {
     let resources = document.at(&["configuration", "resources"]);
-    resources.map(|resources| ids_within(resources, resources)).unwrap_or_default()
+    resources.map(|resources| ids_within(document, resources)).unwrap_or_default()
 }
 
-pub(crate) fn ids_within(resources: &Element, within: &Element) -> Vec<String> {
+pub(crate) fn ids_within(document: &Element, within: &Element) -> Vec<String> {
     let named = |name| within.descendants().filter(move |element| element.name() == name);
     let mut ids: Vec<String> =
         named("primitive").filter_map(Element::id).map(str::to_owned).collect();
@@ -85,7 +136,7 @@ pub(crate) fn ids_within(resources: &Element, within: &Element) -> Vec<String> {
         for place in recipe.replica_addresses() {
             ids.push(recipe.container_id(&place));
             ids.extend(recipe.address_element(&place).and_then(|one| one.id().map(str::to_owned)));
-            ids.extend(node_name(resources, &recipe, &place));
+            ids.extend(node_name(document, &recipe, &place));
         }
     }
     ids
@@ -98,10 +149,12 @@ fn read_bundle(bundle: &Element) -> Option<Recipe> {
 }
 
 /// Returns the name of a replica's node and connection, if it has them.
-fn node_name(resources: &Element, recipe: &Recipe, place: &ReplicaAddress) -> Option<String> {
+fn node_name(document: &Element, recipe: &Recipe, place: &ReplicaAddress) -> Option<String> {
     let inner = recipe.inner().filter(|_| recipe.reachable())?.id()?;
     let (name, number) = (recipe.node_name(place), place.number);
-    let is_taken = resources.children().any(|other| other.id() == Some(&name));
+    let resources = document.at(&["configuration", "resources"])?;
+    let is_taken = resources.children().any(|other| other.id() == Some(&name))
+        || is_cluster_node(document, &name);
     Some(if is_taken { format!("pcmk-internal-{inner}:{number}-remote-{number}") } else { name })
 }
 

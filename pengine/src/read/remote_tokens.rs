@@ -27,7 +27,7 @@ pub fn remote_tokens(document: &Element, now: WallTime) -> BTreeMap<NodeName, St
     for top in resources.children() {
         let group = Some(top).filter(|one| one.name() == "group");
         for resource in std::iter::once(top).chain(group.into_iter().flat_map(Element::children)) {
-            let nodes = nodes_of(document, resources, resource);
+            let nodes = nodes_of(document, resource);
             if nodes.is_empty() {
                 continue;
             }
@@ -53,9 +53,9 @@ pub fn remote_tokens(document: &Element, now: WallTime) -> BTreeMap<NodeName, St
 }
 
 /// Returns the names of the nodes that a resource defines.
-fn nodes_of(document: &Element, resources: &Element, resource: &Element) -> Vec<String> {
+fn nodes_of(document: &Element, resource: &Element) -> Vec<String> {
     match resource.name() {
-        "bundle" => replica_nodes(resources, resource),
+        "bundle" => replica_nodes(document, resource),
         "primitive" if is_connection(resource) => {
             resource.id().map(str::to_owned).into_iter().collect()
         }

@@ -3,6 +3,7 @@
 use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs};
 use crate::basics::values;
+use crate::read::remote_names::is_connection;
 use crate::read::unpacked::{Unpacked, amounts};
 use crate::state::cluster::{MultipleActive, QuorumPolicy, Requires, Resource};
 
@@ -48,9 +49,12 @@ impl Unpacked {
                 .parent
                 .is_some_and(|p| self.cluster[p].is_clone() || self.cluster.clone_of(p).is_some());
         rsc.unique = !in_clone || unique_instances(&meta);
-        rsc.is_remote = rsc.xml.get("class") == Some("ocf")
-            && rsc.xml.get("provider") == Some("pacemaker")
-            && rsc.xml.get("type") == Some("remote");
+        // The history of a connection may remain after a cluster node has taken its name.
+        rsc.is_remote = is_connection(&rsc.xml)
+            && self
+                .cluster
+                .find_node(Some(&rsc.id), Some(&rsc.id))
+                .is_none_or(|node| self.cluster[node].remote);
         rsc.allow_migrate = if is_clone || rsc.is_group() {
             false
         } else {

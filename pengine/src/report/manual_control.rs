@@ -36,7 +36,7 @@ impl ManualControl {
             let templates = all.children_named("template");
             let is_general = templates.chain(configuration.child("rsc_defaults")).any(is_affected);
             for top in all.children().filter(|top| is_general || is_affected(top)) {
-                found.resources.extend(ids_within(all, top));
+                found.resources.extend(ids_within(document, top));
             }
         }
         let nodes = configuration.child("nodes").into_iter().flat_map(Element::children);

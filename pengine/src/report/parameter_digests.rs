@@ -124,7 +124,7 @@ pub fn assume_unchanged(input: &Element, now: WallTime, options: &Options) -> El
     }
     let mut document = input.clone();
     for state in document.child_mut("status").into_iter().flat_map(Element::children_mut) {
-        let Some(node) = cluster.find_node(state.id(), state.get("uname")) else { continue };
+        let Some(node) = cluster.node_of_state(state) else { continue };
         let histories = state.at_mut(&["lrm", "lrm_resources"]);
         for history in histories.into_iter().flat_map(Element::children_mut) {
             let Some(&rsc) = history.id().and_then(|id| by_id.get(id)) else { continue };

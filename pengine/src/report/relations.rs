@@ -27,8 +27,7 @@ impl Relations {
         let document = &*upgraded.unwrap_or(Cow::Borrowed(document));
         let guests = remote_nodes(document);
         let Some(mut links) = Links::unlinked(document) else { return Self::default() };
-        let mut ids: Vec<_> =
-            links.outermost.iter().map(|top| history_ids(document, top)).collect();
+        let mut ids: Vec<_> = links.outermost.iter().map(|top| ids_within(document, top)).collect();
         for (connection, container) in &guests {
             let place = container.as_ref().and_then(|id| links.place.get(id.as_str())).copied();
             if let Some(place) = place.filter(|_| !links.place.contains_key(connection.as_str())) {
@@ -73,7 +72,7 @@ pub fn constrained_by(document: &Element, constraints: &[&Element]) -> BTreeSet<
         return BTreeSet::new();
     };
     let places = constraints.iter().flat_map(|one| named_by(document, &links, one));
-    places.flat_map(|place| history_ids(document, links.outermost[place])).collect()
+    places.flat_map(|place| ids_within(document, links.outermost[place])).collect()
 }
 
 /// Returns the history IDs of the resources for which `allow-migrate` may be true. A setting in the
@@ -91,13 +90,8 @@ pub fn migratable(document: &Element) -> Vec<String> {
             matches!(top.name(), "primitive" | "group")
                 && (is_general || allows(top) || refers(top))
         })
-        .flat_map(|top| history_ids(document, top))
+        .flat_map(|top| ids_within(document, top))
         .collect()
-}
-
-fn history_ids(document: &Element, top: &Element) -> Vec<String> {
-    let resources = document.at(&["configuration", "resources"]);
-    resources.map(|all| ids_within(all, top)).unwrap_or_default()
 }
 
 /// Returns the top-level resources of a constraint, including those of the sets that it refers to.

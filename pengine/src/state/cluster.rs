@@ -410,6 +410,13 @@ impl Cluster {
             .copied()
     }
 
+    /// Finds the node of a `<node_state>`. The state of a remote node never belongs to a cluster node
+    /// that has the same name.
+    pub(crate) fn node_of_state(&self, state: &Element) -> Option<NodeIx> {
+        let node = self.find_node(state.id(), state.get("uname"))?;
+        (self[node].remote || state.get("remote_node") != Some("true")).then_some(node)
+    }
+
     /// Returns a resource's top-level ancestor, or the resource itself if it has no parent. A
     /// bundle counts as an ancestor only if `with_bundles` is set.
     pub(crate) fn uppermost(&self, resource: ResourceIx, with_bundles: bool) -> ResourceIx {

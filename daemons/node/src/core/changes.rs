@@ -36,28 +36,11 @@ pub(super) fn apply_change(head: &Element, change: &Change) -> Result<Element, O
         .apply(head, &request)
         .map_err(|error| Outcome::refused(error.code, error.message))?;
     guard_migration(head, &mut document, change)?;
-    guard_node_names(head, &document)?;
+    if let Some(conflict) = pengine::NameConflict::added(head, &document) {
+        let text = format!("{conflict}. Choose another name, or first remove the cluster node");
+        return Err(Outcome::refused(ExitCode::InvalidParam, text));
+    }
     Ok(document)
-}
-
-/// Rejects a change that gives a new remote, guest or bundle node the name of a cluster node. The
-/// failure of its connection would count as a failure of that node, and have it fenced.
-fn guard_node_names(head: &Element, document: &Element) -> Result<(), Outcome> {
-    let nodes = head.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
-    let members: Vec<&str> = nodes
-        .filter(|node| node.get("type") != Some("remote"))
-        .filter_map(|node| node.get("uname"))
-        .collect();
-    let taken = pengine::remote_nodes(document)
-        .into_keys()
-        .filter(|name| members.iter().any(|member| member.eq_ignore_ascii_case(name.as_str())))
-        .find(|name| !pengine::remote_nodes(head).contains_key(name));
-    let Some(name) = taken else { return Ok(()) };
-    let text = format!(
-        "'{name}' is the name of a cluster node, so a remote or guest node cannot have it. Choose \
-         another name, or first remove the cluster node; nothing was done"
-    );
-    Err(Outcome::refused(ExitCode::InvalidParam, text))
 }
 
 /// Removes the status that a request brings along from a saved CIB. It is not stored, and so needs no

@@ -44,11 +44,8 @@ pub enum HostsError {
          'pcs cluster node remove-remote' or 'remove-guest'"
     )]
     IsRemoteNode { name: String },
-    #[error(
-        "'{name}' is a cluster node, so a remote or guest node cannot have this name. Choose \
-         another name, or first run 'pcs cluster node remove {name}'"
-    )]
-    IsClusterNode { name: String },
+    #[error("{0}. Choose another name, or first remove the cluster node")]
+    IsClusterNode(pengine::NameConflict),
     #[error(
         "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
          rename-corosync {old} {new}' first"

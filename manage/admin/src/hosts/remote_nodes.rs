@@ -7,6 +7,7 @@ use cib::Element;
 use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::service::{Service, ServiceAction};
 use pcs::cluster::setup::NewNode;
+use pengine::NameConflict;
 use pengine::status::ResourceStatus;
 use status::remote_nodes::RemoteState;
 
@@ -57,7 +58,10 @@ impl Session {
             self.change(remove)?;
             return wait.map_or(Ok(()), |timeout| self.wait(timeout));
         }
-        let nodes = matching(&self.cib()?);
+        // A resource with the name of a cluster node has no host of its own.
+        let cib = self.cib()?;
+        let mut nodes = matching(&cib);
+        nodes.retain(|name| NameConflict::all(&cib).all(|conflict| conflict.name.as_str() != name));
         if !force {
             self.check_remote_removal(&nodes)?;
         }
@@ -222,14 +226,16 @@ impl Session {
         }
     }
 
-    /// Fails if a remote node or guest has the name or an address of a new cluster node.
+    /// Fails if a remote, guest or bundle node has the name or an address of a new cluster node.
     pub(super) fn refuse_remote_name(&mut self, node: &NewNode) -> Result {
         if !self.is_running()? {
             return Ok(());
         }
         let cib = self.configuration()?;
-        let taken = [pcs::remote::names(&cib), pcs::remote::addresses(&cib)].concat();
-        match node.addresses.iter().chain([&node.name]).find(|text| taken.contains(text)) {
+        let mut taken = pcs::remote::addresses(&cib);
+        taken.extend(pengine::remote_nodes(&cib).keys().map(ToString::to_string));
+        let is_taken = |text: &&String| taken.iter().any(|one| one.eq_ignore_ascii_case(text));
+        match node.addresses.iter().chain([&node.name]).find(is_taken) {
             Some(name) => Err(HostsError::IsRemoteNode { name: name.clone() }.into()),
             None => Ok(()),
         }

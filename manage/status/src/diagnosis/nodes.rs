@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use model::group::ContactState;
+use pengine::NameConflict;
 use pengine::status::{NodeKind, NodeStatus, Status};
 
 use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
@@ -25,6 +26,22 @@ pub struct HostReport {
     pub start_failure: Option<StartFailure>,
     /// The resources that the last stop of the cluster has left running.
     pub left_running: Vec<String>,
+}
+
+pub(super) fn name_conflict(NameConflict { name, container }: NameConflict) -> Problem {
+    let (kind, command) = match container {
+        Some(_) => ("guest", "remove-guest"),
+        None => ("remote", "remove-remote"),
+    };
+    let name = name.as_str();
+    let message = text!(
+        "{kind} node {name} is not used, because a cluster node has the same name",
+        kind,
+        name = Text::node(name)
+    );
+    let advice = format!("Remove the {kind} node, and add it under another name");
+    Problem::new(ProblemKind::NodeNameConflict, Severity::Warning, Subject::Cluster, message)
+        .with_remedy(Remedy::run(advice, ["pcs", "cluster", "node", command, name]))
 }
 
 /// The way in which an absent node left the cluster.

@@ -211,6 +211,8 @@ pub enum ProblemKind {
     KeyFileDiffers,
     /// The corosync.conf files of the hosts differ.
     CorosyncConfDiffers,
+    /// A remote or guest node has the name of a cluster node, and is not used.
+    NodeNameConflict,
     /// A cluster node cannot reach the port of a connected remote node.
     RemotePortUnreachable,
     /// The cluster does not start when a host boots.
