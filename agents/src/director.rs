@@ -14,7 +14,7 @@ pub(crate) const BALANCE_SUBCOMMAND: &str = "balance";
 
 /// Runs an action of `ocf:systole:director`.
 pub(crate) fn act(call: &Call) -> Result<OcfCode, Failure> {
-    let id = call.instance().split(':').next().unwrap_or_default();
+    let id = model::base_id(call.instance());
     let parameters = || -> BTreeMap<String, String> {
         let set = NAMES.iter().filter_map(|name| Some((*name, call.parameter(name)?)));
         set.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
