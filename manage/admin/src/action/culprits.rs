@@ -90,8 +90,11 @@ pub(super) fn of_message(message: &Message) -> Vec<Culprit> {
             return names.iter().map(|name| Culprit::named(name)).collect();
         }
         // pcs names some arguments in words, such as "container type".
-        Message::InvalidOptionValue { name, .. } => Culprit::Named(name.replace(' ', "_")),
-        Message::DeprecatedOption { name, .. }
+        Message::InvalidOptionValue { name, value, .. } if name.contains(' ') => {
+            Culprit::valued("value", value)
+        }
+        Message::InvalidOptionValue { name, .. }
+        | Message::DeprecatedOption { name, .. }
         | Message::ParameterEmpty { name }
         | Message::ValueNotUnique { name, .. }
         | Message::UtilizationNotInteger { name, .. }

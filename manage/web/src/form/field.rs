@@ -16,6 +16,8 @@ pub(crate) struct Field {
     pub(crate) values: Vec<String>,
     pub(crate) placeholder: String,
     pub(crate) is_required: bool,
+    /// `true` if the user has submitted other values than the form showed at first.
+    pub(crate) is_edited: bool,
 }
 
 /// The control of a field. Choices are pairs of a value and its label.

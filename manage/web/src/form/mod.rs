@@ -134,6 +134,7 @@ impl Form {
                 .filter(|(name, _)| *name == field.name)
                 .map(|(_, value)| value.to_owned())
                 .collect();
+            field.is_edited = values.raw(&field.name) != state.initial.raw(&field.name);
         }
         let input = Input { values, initial: state.initial.clone() };
         let planned = (self.submit)(context, &input).and_then(|Submission { actions, next }| {
@@ -178,8 +179,8 @@ impl FormView {
         self.groups.iter().flat_map(|group| &group.fields)
     }
 
-    /// Returns the field to which an error belongs. The wrong value decides between several
-    /// fields with a matching name.
+    /// Returns the field to which an error belongs. Among several fields with a matching name, it is
+    /// the one with the wrong value, and preferably one that the user has edited.
     fn field_of(&self, error: &FieldError) -> Option<&Field> {
         let has_name = |field: &&Field| {
             field.name == error.field || field.name.ends_with(&format!(".{}", error.field))
@@ -190,8 +191,8 @@ impl FormView {
                 .as_ref()
                 .is_some_and(|value| field.values.iter().any(|own| own.trim() == value))
         };
-        let named = || self.fields().filter(has_name);
-        named().find(has_value).or_else(|| named().next()).or_else(|| self.fields().find(has_value))
+        let candidates = self.fields().filter(|field| has_name(field) || has_value(field));
+        candidates.min_by_key(|field| (!has_name(field), !has_value(field), !field.is_edited))
     }
 
     /// Renders the fields, with each error of `failure` at its field.

@@ -147,6 +147,33 @@ fn an_edited_operation_keeps_its_other_options() {
 }
 
 #[test]
+fn an_error_marks_the_new_operation_and_not_the_existing_one() {
+    let cluster = Cluster::new();
+    for (name, interval, marked) in
+        [("monitor", "10s", "new.interval"), ("montor!", "7s", "new.name")]
+    {
+        let fields = [
+            ("op[check].interval", "10s"),
+            ("op[check].timeout", "20s"),
+            ("new.name", name),
+            ("new.interval", interval),
+        ];
+        let html = cluster.submit("/forms/operations?resource=vault", &fields);
+        let invalid = html.split('<').find(|tag| tag.contains("aria-invalid"));
+        assert!(invalid.is_some_and(|tag| tag.contains(marked)), "{html}");
+    }
+}
+
+#[test]
+fn further_meta_attributes_stay_visible_after_an_error_unless_they_are_secret() {
+    let cluster = Cluster::new();
+    let submit =
+        |text| cluster.submit("/forms/meta?resource=vault", &[("other-meta_attributes", text)]);
+    assert_contains(&submit("rack=east\noops"), &["rack=east", "Line 2 must be NAME=VALUE"]);
+    assert!(!submit("rack=east\npassword=open-sesame\noops").contains("sesame"));
+}
+
+#[test]
 fn an_edit_tells_of_sets_that_it_would_lose_or_miss() {
     let cluster = Cluster::new();
     let sets = r#"<primitive id="sets" class="ocf" provider="absent" type="Sets">

@@ -30,7 +30,7 @@ pub(super) const FENCE_TARGETS: [(&str, &str); 3] = [
     ("pcmk_host_list", "The nodes that this device can switch off, separated by spaces."),
     (
         "pcmk_host_map",
-        "Use this instead if the device knows the nodes by other names or by outlet numbers, \
+        "Set this if the device knows the nodes by other names or by outlet numbers, \
          such as node1:1;node2:2.",
     ),
     (
@@ -125,18 +125,13 @@ pub(super) fn clone_options() -> Vec<Parameter> {
     .into()
 }
 
-/// Returns a field for names that have no field of their own.
-pub(super) fn others(name: &str, label: &str) -> Field {
-    Field::new(name, label, FieldKind::SecretLines).help("Write one NAME=VALUE on each line.")
-}
-
-/// Parses the text of a field from [`others`].
+/// Parses a text with one `NAME=VALUE` on each line.
 pub(super) fn parse_others(input: &Input, field: &str) -> Result<Options> {
-    let lines = input.values.text(field).lines().filter(|line| !line.trim().is_empty());
-    let parse = |line: &str| {
-        let error = |message| Failure::field(field, message);
-        let (name, value) =
-            line.split_once('=').ok_or_else(|| error("Each line must be NAME=VALUE."))?;
+    let lines =
+        (1..).zip(input.values.raw(field).lines()).filter(|(_, line)| !line.trim().is_empty());
+    let parse = |(number, line): (usize, &str)| {
+        let error = || Failure::field(field, format!("Line {number} must be NAME=VALUE."));
+        let (name, value) = line.split_once('=').ok_or_else(error)?;
         Ok((name.trim().to_owned(), value.trim().to_owned()))
     };
     lines.map(parse).collect()

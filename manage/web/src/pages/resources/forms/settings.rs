@@ -107,7 +107,11 @@ fn removal(
 }
 
 fn others(attributes: Attributes, label: &str) -> Field {
-    fields::others(&format!("other-{}", attributes.kind), label)
+    // Without metadata, any parameter may be a secret.
+    let kind =
+        if attributes.kind == PARAMETERS.kind { FieldKind::SecretLines } else { FieldKind::Lines };
+    Field::new(format!("other-{}", attributes.kind), label, kind)
+        .help("Write one NAME=VALUE on each line.")
 }
 
 /// Returns the attributes that the user has edited, added or removed.
