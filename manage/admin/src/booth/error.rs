@@ -72,6 +72,8 @@ pub enum BoothError {
     PartialChange(String),
     #[error("cannot determine local site ip, please specify site parameter")]
     NoLocalSite,
+    #[error("{site} is not a site in booth's configuration; its sites are: {}", .known.join(", "))]
+    UnknownSite { site: String, known: Vec<String> },
     #[error("unable to {verb} booth ticket '{ticket}' for site '{site}', reason: {error}")]
     Ticket { verb: &'static str, ticket: String, site: String, error: CallError },
     #[error("unable to obtain status of booth, reason: {0}")]

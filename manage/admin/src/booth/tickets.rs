@@ -1,6 +1,7 @@
 //! Grants and revokes tickets through booth, and adds booth's knowledge to their states.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use cib::Element;
@@ -27,6 +28,17 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 pub enum TicketRequest {
     Grant,
     Revoke,
+}
+
+/// Fails for an address that is not among the sites. Only booth can tell what a host name means.
+fn check_site(config: &pcs::booth::Config, site: &str) -> Result<(), BoothError> {
+    let address = |text: &str| text.parse::<IpAddr>().ok();
+    let sites: Option<Vec<IpAddr>> = config.values("site").map(address).collect();
+    if sites.zip(address(site)).is_none_or(|(sites, site)| sites.contains(&site)) {
+        return Ok(());
+    }
+    let known = config.values("site").map(str::to_owned).collect();
+    Err(BoothError::UnknownSite { site: site.to_owned(), known })
 }
 
 impl Session {
@@ -84,6 +96,7 @@ impl Session {
         }
         let own = pcs::booth::address(&self.configuration()?, &instance.resource_parameter());
         let site = site.or(own.as_deref()).ok_or(BoothError::NoLocalSite)?;
+        check_site(config, site)?;
         let is_granted = request == TicketRequest::Grant;
         if is_granted && own.as_deref() != Some(site) {
             return Ok(());
@@ -243,6 +256,18 @@ mod tests {
         assert_eq!(ticket.state, status::tickets::TicketState::Expired);
         let (_, problems) = shown(&format!("\u{feff}{CONFIG}"), "expired='true'");
         assert!(problems[0].message.contains("byte-order mark"), "{problems:?}");
+    }
+
+    #[test]
+    fn a_plan_refuses_an_address_that_is_not_a_site() {
+        let check =
+            |config, site| check_site(&pcs::booth::Config::parse(config).unwrap(), site).is_ok();
+        let (addresses, names) =
+            ("site = 10.0.0.1\nsite = fd00::1\n", "site = east\nsite = west\n");
+        assert!(
+            check(addresses, "fd00:0::1") && check(addresses, "east") && check(names, "10.0.0.2")
+        );
+        assert!(!check(addresses, "10.0.0.2"));
     }
 
     #[test]
