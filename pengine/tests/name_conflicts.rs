@@ -60,30 +60,38 @@ fn a_resource_with_the_name_of_a_cluster_node_defines_no_node() {
         assert!(NameConflict::added(&before, &input).is_some(), "{resources}");
         assert_eq!(NameConflict::added(&input, &input), None, "{resources}");
         assert!(pengine::remote_nodes(&input).is_empty(), "{resources}");
+        assert_eq!(pengine::hidden_remote_nodes(&input).next(), None);
         assert_eq!(plan(&input), expected, "{resources}");
     }
 }
 
 #[test]
 fn the_history_of_such_a_connection_does_not_affect_the_cluster_node() {
-    let state = "<node_state id='n-0' uname='n-0' remote_node='true' in_ccm='false'/>";
     for resources in [format!("<primitive id='n-0' {REMOTE}/>"), String::new()] {
         for rc in [0, 1] {
-            let input = cluster(&resources, &started("n-0", REMOTE, rc), state);
+            let input = cluster(&resources, &started("n-0", REMOTE, rc), "");
             assert_eq!(plan(&input), ["Start db", "Stop n-0"], "{resources} {rc}");
         }
     }
 }
 
 #[test]
-fn a_resource_on_the_hidden_remote_node_does_not_start_again() {
-    let state = format!(
-        "<node_state id='n-0' uname='n-0' remote_node='true' in_ccm='true'><lrm id='n-0'>\
-         <lrm_resources>{}</lrm_resources></lrm></node_state>",
-        started("db", DUMMY, 0)
-    );
+fn only_what_is_known_to_be_stopped_on_a_hidden_remote_node_starts() {
+    let stopped = started("web", DUMMY, 0).replace("start", "stop");
     let resources = format!("<primitive id='n-0' {REMOTE}/><primitive id='web' {DUMMY}/>");
-    assert_eq!(plan(&cluster(&resources, &started("n-0", REMOTE, 0), &state)), ["Start web"]);
+    for (history, expected) in [
+        (started("db", DUMMY, 0) + &stopped, &["Start web"][..]),
+        (stopped, &["Start web"]),
+        (String::new(), &[]),
+    ] {
+        let state = format!(
+            "<node_state id='n-0' uname='n-0' remote_node='true' in_ccm='true'><lrm id='n-0'>\
+             <lrm_resources>{history}</lrm_resources></lrm></node_state>"
+        );
+        let input = cluster(&resources, &started("n-0", REMOTE, 0), &state);
+        assert_eq!(plan(&input), expected, "{history}");
+        assert_eq!(pengine::hidden_remote_nodes(&input).collect::<Vec<_>>(), ["n-0"]);
+    }
 }
 
 #[test]

@@ -64,6 +64,7 @@ impl HostsError {
             Self::SetupIncomplete { is_forced: false, .. } => Some(Override::Force(Wording::Retry)),
             Self::NotRenamed { .. }
             | Self::RemoteNodeLost { .. }
+            | Self::RemoteNodeHidden { .. }
             | Self::RemoteNodeBusy { .. }
             | Self::RemoteNodeUnmanaged { .. }
             | Self::LastCopy { .. }
@@ -120,9 +121,10 @@ mod tests {
     fn a_forceable_error_names_the_option_once_and_only_on_the_command_line() {
         let node = || "n2".to_owned();
         let conflict = AddressConflict::RealServer { ip: [10, 0, 0, 1].into() };
-        let errors: [Error; 18] = [
+        let errors: [Error; 19] = [
             HostsError::NotRenamed { old: node(), new: node() }.into(),
             HostsError::RemoteNodeLost { node: node() }.into(),
+            HostsError::RemoteNodeHidden { node: node() }.into(),
             HostsError::RemoteNodeBusy { node: node() }.into(),
             HostsError::RemoteNodeUnmanaged { node: node(), resources: names() }.into(),
             HostsError::LastCopy { nodes: names() }.into(),

@@ -14,6 +14,7 @@ pub fn problems(cib: &Element) -> Vec<String> {
     let findings = validate::sense(&current).into_iter();
     let mut problems: Vec<String> =
         findings.filter(|one| one.level == Level::Error).map(|one| one.what()).collect();
+    problems.extend(pengine::NameConflict::all(&current).map(|conflict| conflict.to_string()));
     for bundle in cib
         .at(&["configuration", "resources"])
         .into_iter()

@@ -123,7 +123,8 @@ fn check_configuration(document: &Element, current: &Element, from: &str) -> (bo
     // Look for unclean nodes only if the CIB has a status section. Without one, as in input from
     // crmsh, the node states are unknown.
     let lost = if document.child("status").is_some() { unclean_nodes(current) } else { Vec::new() };
-    let invalid = [invalid_meta_attributes(current), invalid_dates(current)].concat();
+    let conflicts = pengine::NameConflict::all(current).map(|one| one.to_string()).collect();
+    let invalid = [invalid_meta_attributes(current), invalid_dates(current), conflicts].concat();
     if !lost.is_empty() || !invalid.is_empty() || document.get("validate-with") == Some("none") {
         for text in invalid {
             answer.err.push_str(&format!("{from}warning: {text}\n"));
@@ -262,6 +263,18 @@ mod tests {
             output.err
         );
         assert_eq!((run_with(text).err.as_str(), output.code), ("", None));
+    }
+
+    #[test]
+    fn a_remote_node_with_the_name_of_a_cluster_node_fails_the_check() {
+        let output = run_with(
+            r#"<cib validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0"><configuration>
+            <crm_config><cluster_property_set id="o"><nvpair id="n" name="stonith-enabled" value="false"/></cluster_property_set></crm_config>
+            <nodes><node id="1" uname="n1"/></nodes><resources><primitive id="N1" class="ocf" provider="pacemaker" type="remote"/></resources>
+            <constraints/></configuration></cib>"#,
+        );
+        assert!(output.err.contains("'N1' is the name of a cluster node"), "{}", output.err);
+        assert_eq!(output.code, Some(ExitCode::Config));
     }
 
     #[test]

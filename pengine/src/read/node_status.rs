@@ -1,8 +1,10 @@
 //! Determines the state of each node from the `node_state` entries of the status section.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cib::Element;
+use model::OcfCode;
 
 use crate::basics::entry::{Entry, base_name};
 use crate::basics::index::NodeIx;
@@ -12,7 +14,6 @@ use crate::basics::role::Role;
 use crate::basics::rules::{Context, Pairs};
 use crate::basics::task;
 use crate::basics::values;
-use crate::read::history::active_span;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 use crate::state::node::RouterNeed;
@@ -84,24 +85,28 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
     }
 }
 
-/// Stops managing the resources that run on a remote node whose name a cluster node has taken, and
-/// its connection. No plan can address that node, so they cannot be stopped, and must not start
-/// elsewhere.
+/// Stops managing what may run on a remote node whose name a cluster node has taken. No plan can
+/// address that node, so nothing can be stopped or probed there. Its connection is not managed
+/// either, because an orderly stop of it would count as proof that the node is empty.
 fn hold_resources_of_hidden_node(cluster: &mut Cluster, state: &Element) {
     let name = state.get("uname");
     if cluster.node_of_state(state).is_some() || cluster.find_node(state.id(), name).is_none() {
         return;
     }
-    let is_active = |history: &&Element| {
-        let (start, stop) = active_span(&Entry::oldest_first(history));
-        start > stop
+    let is_stopped = |history: &Element| {
+        Entry::oldest_first(history).last().is_some_and(|last| match OcfCode::from_code(last.rc) {
+            OcfCode::Ok => last.task == Some(task::STOP),
+            code => last.is_probe() && matches!(code, OcfCode::NotRunning | OcfCode::NotInstalled),
+        })
     };
-    let histories = state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children);
-    let active: Vec<&str> =
-        histories.filter(is_active).filter_map(Element::id).map(base_name).collect();
-    for rsc in cluster.resources.iter_mut().filter(|_| !active.is_empty()) {
-        let id = base_name(&rsc.id);
-        rsc.managed &= !active.contains(&id) && name != Some(id);
+    let mut stopped: BTreeMap<&str, bool> = BTreeMap::new();
+    for history in state.at(&["lrm", "lrm_resources"]).into_iter().flat_map(Element::children) {
+        let id = base_name(history.id().unwrap_or_default());
+        *stopped.entry(id).or_insert(true) &= is_stopped(history);
+    }
+    let candidates = cluster.resources.iter_mut();
+    for rsc in candidates.filter(|one| one.is_primitive() && !one.fence_device && !one.is_remote) {
+        rsc.managed &= stopped.get(base_name(&rsc.id)) == Some(&true);
     }
 }
 

@@ -48,11 +48,25 @@ impl fmt::Display for NameConflict {
     }
 }
 
+/// Returns the names of the remote nodes that were in use when a cluster node took their name. No
+/// plan can address them until that cluster node is removed. The DC keeps the state of such a node
+/// only while it is connected or may run resources.
+pub fn hidden_remote_nodes(document: &Element) -> impl Iterator<Item = &str> {
+    let states = document.child("status").into_iter().flat_map(Element::children);
+    let used = states.filter(|one| one.get("remote_node") == Some("true"));
+    used.filter_map(|state| state.get("uname"))
+        .filter(|name| cluster_nodes(document).any(|node| node.get("uname") == Some(name)))
+}
+
+fn cluster_nodes(document: &Element) -> impl Iterator<Item = &Element> {
+    let nodes = document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
+    nodes.filter(|node| node.get("type") != Some("remote"))
+}
+
 /// Returns `true` if `name` identifies a cluster node. Fencing ignores the letter case of a name,
 /// and the scheduler also finds a node by its ID.
 pub(super) fn is_cluster_node(document: &Element, name: &str) -> bool {
-    let nodes = document.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
-    nodes.filter(|node| node.get("type") != Some("remote")).any(|node| {
+    cluster_nodes(document).any(|node| {
         node.id() == Some(name)
             || node.get("uname").is_some_and(|own| own.eq_ignore_ascii_case(name))
     })

@@ -86,8 +86,9 @@ impl Session {
     }
 
     /// Makes all members reload corosync.conf, and returns the message of this node's daemon.
-    pub(crate) fn reload_corosync_conf(&self) -> Result<String> {
+    pub(crate) fn reload_corosync_conf(&mut self) -> Result<String> {
         self.require_real_run()?;
+        self.refuse_remote_names_in_conf()?;
         let host = self.host();
         let message =
             host.request_local(Request::ReloadCorosyncConf, &flag("all"), host.timeout())?;

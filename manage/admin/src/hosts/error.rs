@@ -47,6 +47,11 @@ pub enum HostsError {
     #[error("{0}. Choose another name, or first remove the cluster node")]
     IsClusterNode(pengine::NameConflict),
     #[error(
+        "The resources of remote node '{node}' cannot be stopped while a cluster node has the same \
+         name. First run 'pcs cluster node remove {node}'"
+    )]
+    RemoteNodeHidden { node: String },
+    #[error(
         "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
          rename-corosync {old} {new}' first"
     )]

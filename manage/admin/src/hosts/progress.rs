@@ -145,6 +145,10 @@ pub enum HostProgress {
     RemoteHostsUnknown {
         hosts: Vec<String>,
     },
+    /// The host of a remote node is skipped, because its name is that of a cluster node.
+    RemoteHostIsMember {
+        host: String,
+    },
     /// A two-node cluster uses SBD without disks, so it survives the loss of one particular node
     /// but not of the other.
     SbdPairWithoutDisks,
@@ -288,6 +292,12 @@ impl fmt::Display for HostProgress {
                 "Warning: {node} is removed, but may still run resources, which start elsewhere only \
                  when it is confirmed off. Unless the cluster fences it, switch it off and run 'pcs \
                  stonith confirm {node}'"
+            ),
+            Self::RemoteHostIsMember { host } => write!(
+                f,
+                "Warning: '{host}' is a cluster node, so its host is left alone. If the service {} runs \
+                 for the remote node, stop and disable it manually",
+                Service::Remote
             ),
             Self::RemoteHostsUnknown { hosts } => write!(
                 f,

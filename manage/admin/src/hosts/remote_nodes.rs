@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::time::Duration;
 
 use cib::Element;
+use model::NodeName;
 use pcs::cluster::protocol::{FileKind, Request};
 use pcs::cluster::service::{Service, ServiceAction};
 use pcs::cluster::setup::NewNode;
@@ -58,10 +59,19 @@ impl Session {
             self.change(remove)?;
             return wait.map_or(Ok(()), |timeout| self.wait(timeout));
         }
-        // A resource with the name of a cluster node has no host of its own.
         let cib = self.cib()?;
         let mut nodes = matching(&cib);
-        nodes.retain(|name| NameConflict::all(&cib).all(|conflict| conflict.name.as_str() != name));
+        if !force
+            && let Some(name) =
+                pengine::hidden_remote_nodes(&cib).find(|name| nodes.iter().any(|one| one == name))
+        {
+            return Err(HostsError::RemoteNodeHidden { node: name.to_owned() }.into());
+        }
+        let is_member =
+            |name: &mut String| NameConflict::all(&cib).any(|one| one.name.as_str() == name);
+        for host in nodes.extract_if(.., is_member) {
+            self.notify(HostProgress::RemoteHostIsMember { host });
+        }
         if !force {
             self.check_remote_removal(&nodes)?;
         }
@@ -237,6 +247,21 @@ impl Session {
         let is_taken = |text: &&String| taken.iter().any(|one| one.eq_ignore_ascii_case(text));
         match node.addresses.iter().chain([&node.name]).find(is_taken) {
             Some(name) => Err(HostsError::IsRemoteNode { name: name.clone() }.into()),
+            None => Ok(()),
+        }
+    }
+
+    /// Fails if this host's corosync.conf gives a cluster node the name of a remote, guest or bundle
+    /// node. Whatever cannot be read is left for the reload to report.
+    pub(super) fn refuse_remote_names_in_conf(&mut self) -> Result {
+        let (Ok(conf), Ok(cib)) = (self.host().corosync_conf(), self.configuration()) else {
+            return Ok(());
+        };
+        let members = client::hosts::node_names(&conf);
+        let is_member =
+            |name: &NodeName| members.iter().any(|one| one.eq_ignore_ascii_case(name.as_str()));
+        match pengine::remote_nodes(&cib).into_keys().find(is_member) {
+            Some(name) => Err(HostsError::IsRemoteNode { name: name.to_string() }.into()),
             None => Ok(()),
         }
     }

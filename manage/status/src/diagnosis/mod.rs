@@ -101,7 +101,7 @@ impl Diagnosis {
             .filter(is_new)
             .partition(|problem| problem.kind == ProblemKind::ResourceFailed);
         diagnosis.add(remote, if live.is_some() { Listing::Abridged } else { listing });
-        diagnosis.add(pengine::NameConflict::all(cib).map(nodes::name_conflict), listing);
+        diagnosis.add(nodes::name_conflicts(cib), listing);
         diagnosis.add(crate::left_running::problems(status), listing);
         diagnosis.add(health::problems(cib, status), listing);
         diagnosis.add(others, listing);

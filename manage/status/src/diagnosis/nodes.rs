@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use cib::Element;
 use model::group::ContactState;
 use pengine::NameConflict;
 use pengine::status::{NodeKind, NodeStatus, Status};
@@ -28,7 +29,25 @@ pub struct HostReport {
     pub left_running: Vec<String>,
 }
 
-pub(super) fn name_conflict(NameConflict { name, container }: NameConflict) -> Problem {
+/// Returns a problem for each remote or guest node that has the name of a cluster node.
+pub(super) fn name_conflicts(cib: &Element) -> Vec<Problem> {
+    let hidden: Vec<&str> = pengine::hidden_remote_nodes(cib).collect();
+    let unused = NameConflict::all(cib).filter(|one| !hidden.contains(&one.name.as_str()));
+    hidden.iter().copied().map(hidden_node).chain(unused.map(unused_node)).collect()
+}
+
+fn hidden_node(name: &str) -> Problem {
+    let message = text!(
+        "cluster node {name} has taken the name of a remote node that is in use, so no resource \
+         that may run there is managed",
+        name = Text::node(name)
+    );
+    let advice = "Remove the cluster node, and add it again only after removing the remote node";
+    Problem::new(ProblemKind::NodeNameConflict, Severity::Critical, Subject::Cluster, message)
+        .with_remedy(Remedy::run(advice, ["pcs", "cluster", "node", "remove", name]))
+}
+
+fn unused_node(NameConflict { name, container }: NameConflict) -> Problem {
     let (kind, command) = match container {
         Some(_) => ("guest", "remove-guest"),
         None => ("remote", "remove-remote"),

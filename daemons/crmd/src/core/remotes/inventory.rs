@@ -68,6 +68,14 @@ impl Facts<'_> {
             && options.fencing
             && !options.ignores_quorum()
             && !self.may_be_in_maintenance(node)
+            && !self.is_hidden(node)
+    }
+
+    /// Returns `true` if a cluster node has taken the name of a remote node. No plan probes that
+    /// remote node, so its history proves nothing.
+    fn is_hidden(&self, node: NodeId) -> bool {
+        let mut names = self.config.options().nodes.values();
+        self.remotes.get(node).is_some_and(|remote| names.any(|name| name == remote.name()))
     }
 
     /// Returns `true` if any resource may be started by hand on a node.

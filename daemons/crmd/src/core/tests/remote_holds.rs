@@ -388,6 +388,17 @@ fn a_node_has_no_list_while_it_is_in_maintenance() {
 }
 
 #[test]
+fn a_node_has_no_list_while_a_cluster_node_has_its_name() {
+    let mut cluster = with_remote_node();
+    let mut document = Element::clone(cluster.world.controller.config.document().unwrap());
+    let node = Element::new("node").with("id", "9").with("uname", "far");
+    document.at_mut(&["configuration", "nodes"]).unwrap().push(node);
+    assert_eq!(listed(&cluster), Some(vec!["web"]));
+    cluster.world.handle(Event::Config(Arc::new(document)));
+    assert_eq!(listed(&cluster), None);
+}
+
+#[test]
 fn a_node_has_no_list_while_its_router_is_in_maintenance() {
     let mut cluster = with_remote_node();
     for (value, expected) in [("on", None), ("off", Some(vec!["web"]))] {
