@@ -7,7 +7,7 @@ use crate::basics::task;
 use crate::basics::task::Key;
 use crate::place::placing::Placed;
 use crate::state::action::{OrderingSide, relation::*};
-use crate::state::cluster::Requires;
+use crate::state::cluster::{Cluster, Requires};
 
 /// The node attribute with which the controller marks a member of a lockspace. Shared storage waits
 /// for the fencing of such a node, so it is fenced even if no resource is managed.
@@ -67,20 +67,37 @@ pub(crate) fn all(planned: &mut Planned) {
             doubtful = true;
         }
     }
-    let Placed { cluster, book, .. } = &mut planned.placed;
     if doubtful {
-        let text = if !cluster.properties.fencing {
-            "YOUR RESOURCES ARE NOW LIKELY COMPROMISED (enable fencing to prevent this)"
-        } else if !cluster.quorate {
-            "Cannot fence unclean nodes until quorum is attained or no-quorum-policy is set to ignore"
-        } else if !managed && cluster.has_fencing_device {
-            "An unclean node is not fenced while no resource is managed"
-        } else {
-            "An unclean node can't be fenced: no fencing device is configured"
-        };
-        cluster.add_message(Level::Warning, text.to_owned());
+        warn_of_unfenced_nodes(&mut planned.placed.cluster, managed);
     }
-    let Some(dc_down) = dc_down else { return };
+    if let Some(dc_down) = dc_down {
+        order_dc_last(planned, dc_down, fencings, shutdowns);
+    }
+}
+
+/// Says why an unclean node is not fenced. `managed` is `true` if any resource is managed.
+fn warn_of_unfenced_nodes(cluster: &mut Cluster, managed: bool) {
+    let text = if !cluster.properties.fencing {
+        "YOUR RESOURCES ARE NOW LIKELY COMPROMISED (enable fencing to prevent this)"
+    } else if !cluster.quorate {
+        "Cannot fence unclean nodes until quorum is attained or no-quorum-policy is set to ignore"
+    } else if !managed && cluster.has_fencing_device {
+        "An unclean node is not fenced while no resource is managed"
+    } else {
+        "An unclean node can't be fenced: no fencing device is configured"
+    };
+    cluster.add_message(Level::Warning, text.to_owned());
+}
+
+/// Orders the fencing or shutdown of the DC after those of the other nodes, which are listed newest
+/// first.
+fn order_dc_last(
+    planned: &mut Planned,
+    dc_down: ActionIx,
+    fencings: Vec<ActionIx>,
+    shutdowns: Vec<ActionIx>,
+) {
+    let Placed { cluster, book, .. } = &mut planned.placed;
     if book[dc_down].task == task::SHUTDOWN {
         for other in shutdowns {
             book.order_actions(other, dc_down, ORDERED);

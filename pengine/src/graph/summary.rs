@@ -91,10 +91,16 @@ fn resource(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
     }
 }
 
+/// The planned change of one primitive.
 struct Item<'a> {
     planned: &'a Planned,
     rsc: ResourceIx,
     role: Role,
+    current: Option<NodeIx>,
+    next: Option<NodeIx>,
+    start: Option<ActionIx>,
+    stop: Option<ActionIx>,
+    start_runnable: bool,
 }
 
 fn primitive(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
@@ -112,72 +118,102 @@ fn primitive(planned: &Planned, rsc: ResourceIx, out: &mut Vec<PlannedAction>) {
     if !one.managed || (current.is_none() && next.is_none()) {
         return;
     }
-    let item = Item { planned, rsc, role };
-    // Finds the resource's action for a task. `None` matches any node, because an unrunnable action
-    // may have no node but must still be reported.
-    let find = |task: task::Task, node: Option<NodeIx>| {
-        book.matching(rsc, Key::once(task), node).first().copied()
-    };
-    let moving = matches!((current, next), (Some(a), Some(b)) if a != b);
-    let start = find(task::START, next);
+    let start = find(planned, rsc, task::START, next);
     let start_runnable = start.is_some_and(|start| book[start].runnable);
-    let mut stop = find(task::STOP, if start_runnable { current } else { None });
+    let mut stop = find(planned, rsc, task::STOP, if start_runnable { current } else { None });
     if stop.is_none() && one.stop_unexpected {
-        stop = find(task::STOP, None);
+        stop = find(planned, rsc, task::STOP, None);
     }
-    let promote = find(task::PROMOTE, next);
-    let demote = find(task::DEMOTE, next);
-    let required = |action: Option<ActionIx>| action.is_some_and(|a| !book[a].optional);
+    let item = Item { planned, rsc, role, current, next, start, stop, start_runnable };
     if role == one.next_role {
-        let migrate = find(task::MIGRATE_FROM, next);
-        if let Some(migrate) = migrate.filter(|m| book[*m].runnable && !book[*m].optional) {
-            item.push(out, "Migrate", current, next, Some(migrate), None);
-        } else if one.reload {
-            item.push(out, "Reload", current, next, find(task::RELOAD, next).or(start), start);
-        } else if !required(start) {
-            if required(demote) && required(promote) {
-                item.push(out, "Re-promote", current, next, promote, demote);
-            }
-        } else if !start_runnable {
-            let reason = stop.filter(|stop| book[*stop].reason.is_some()).or(start);
-            item.push(out, "Stop", current, None, stop, reason);
-        } else if moving {
-            let verb = if one.failed { "Recover" } else { "Move" };
-            item.push(out, verb, current, next, stop, None);
-        } else if one.failed {
-            item.push(out, "Recover", current, None, stop, None);
-        } else {
-            item.push(out, "Restart", current, next, start, None);
-        }
-        return;
-    }
-    if stop.is_some() && (one.next_role == Role::Stopped || (start.is_some() && !start_runnable)) {
-        for &node in &one.running_on {
-            let stop = find(task::STOP, Some(node));
-            let reason = match stop {
-                Some(stop) if book[stop].reason.is_some() => Some(stop),
-                _ => start,
-            };
-            item.push(out, "Stop", Some(node), None, stop, reason);
-        }
-    } else if stop.is_some() && one.failed && one.stop_if_failed {
-        item.push(out, "Recover", current, next, stop, start);
-    } else if moving {
-        item.push(out, "Move", current, next, stop, None);
-    } else if one.reload {
-        item.push(out, "Reload", current, next, start, None);
-    } else if required(stop) {
-        item.push(out, "Restart", current, next, start, None);
-    } else if role == Role::Promoted {
-        item.push(out, "Demote", current, next, demote, None);
-    } else if one.next_role == Role::Promoted {
-        item.push(out, "Promote", current, next, promote, None);
-    } else if role == Role::Stopped && one.next_role > Role::Stopped {
-        item.push(out, "Start", current, next, start, None);
+        item.describe_in_same_role(out);
+    } else {
+        item.describe_role_change(out);
     }
 }
 
+/// Finds a resource's action for a task. `None` matches any node, because an unrunnable action may
+/// have no node but must still be reported.
+fn find(
+    planned: &Planned,
+    rsc: ResourceIx,
+    task: task::Task,
+    node: Option<NodeIx>,
+) -> Option<ActionIx> {
+    planned.placed.book.matching(rsc, Key::once(task), node).first().copied()
+}
+
 impl Item<'_> {
+    fn find(&self, task: task::Task, node: Option<NodeIx>) -> Option<ActionIx> {
+        find(self.planned, self.rsc, task, node)
+    }
+
+    fn is_required(&self, action: Option<ActionIx>) -> bool {
+        action.is_some_and(|action| !self.planned.placed.book[action].optional)
+    }
+
+    fn is_moving(&self) -> bool {
+        matches!((self.current, self.next), (Some(a), Some(b)) if a != b)
+    }
+
+    fn describe_in_same_role(&self, out: &mut Vec<PlannedAction>) {
+        let Self { planned, rsc, current, next, start, stop, start_runnable, .. } = *self;
+        let (one, book) = (&planned.placed.cluster[rsc], &planned.placed.book);
+        let migrate = self.find(task::MIGRATE_FROM, next);
+        if let Some(migrate) = migrate.filter(|m| book[*m].runnable && !book[*m].optional) {
+            self.push(out, "Migrate", current, next, Some(migrate), None);
+        } else if one.reload {
+            self.push(out, "Reload", current, next, self.find(task::RELOAD, next).or(start), start);
+        } else if !self.is_required(start) {
+            let promote = self.find(task::PROMOTE, next);
+            let demote = self.find(task::DEMOTE, next);
+            if self.is_required(demote) && self.is_required(promote) {
+                self.push(out, "Re-promote", current, next, promote, demote);
+            }
+        } else if !start_runnable {
+            let reason = stop.filter(|stop| book[*stop].reason.is_some()).or(start);
+            self.push(out, "Stop", current, None, stop, reason);
+        } else if self.is_moving() {
+            let verb = if one.failed { "Recover" } else { "Move" };
+            self.push(out, verb, current, next, stop, None);
+        } else if one.failed {
+            self.push(out, "Recover", current, None, stop, None);
+        } else {
+            self.push(out, "Restart", current, next, start, None);
+        }
+    }
+
+    fn describe_role_change(&self, out: &mut Vec<PlannedAction>) {
+        let Self { planned, rsc, role, current, next, start, stop, start_runnable } = *self;
+        let (one, book) = (&planned.placed.cluster[rsc], &planned.placed.book);
+        if stop.is_some()
+            && (one.next_role == Role::Stopped || (start.is_some() && !start_runnable))
+        {
+            for &node in &one.running_on {
+                let stop = self.find(task::STOP, Some(node));
+                let reason = match stop {
+                    Some(stop) if book[stop].reason.is_some() => Some(stop),
+                    _ => start,
+                };
+                self.push(out, "Stop", Some(node), None, stop, reason);
+            }
+        } else if stop.is_some() && one.failed && one.stop_if_failed {
+            self.push(out, "Recover", current, next, stop, start);
+        } else if self.is_moving() {
+            self.push(out, "Move", current, next, stop, None);
+        } else if one.reload {
+            self.push(out, "Reload", current, next, start, None);
+        } else if self.is_required(stop) {
+            self.push(out, "Restart", current, next, start, None);
+        } else if role == Role::Promoted {
+            self.push(out, "Demote", current, next, self.find(task::DEMOTE, next), None);
+        } else if one.next_role == Role::Promoted {
+            self.push(out, "Promote", current, next, self.find(task::PROMOTE, next), None);
+        } else if role == Role::Stopped && one.next_role > Role::Stopped {
+            self.push(out, "Start", current, next, start, None);
+        }
+    }
+
     fn push(
         &self,
         out: &mut Vec<PlannedAction>,

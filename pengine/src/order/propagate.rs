@@ -30,6 +30,12 @@ pub(crate) struct Filter {
     runnable: bool,
 }
 
+impl Filter {
+    const OPTIONAL: Self = Self { optional: true, runnable: false };
+    const RUNNABLE: Self = Self { optional: false, runnable: true };
+    const BOTH: Self = Self { optional: true, runnable: true };
+}
+
 /// The maximum recursion depth of propagation. Each level uses a few kilobytes of a stack that may
 /// be only 2 MB. Deeper updates are queued until the recursion has unwound.
 const DEPTH_MAX: usize = 100;
@@ -201,6 +207,7 @@ fn flags_for_ordering(planned: &mut Planned, action: ActionIx, node: Option<Node
     flags
 }
 
+/// Applies each kind of ordering on the edge at position `at` among the predecessors of `then`.
 fn apply(
     planned: &mut Planned,
     first: ActionIx,
@@ -219,84 +226,44 @@ fn apply(
     }
     let then_rsc = planned.placed.book[then].resource;
     let first_rsc = planned.placed.book[first].resource;
-    let only_optional =
-        Flags { optional: first_flags.optional, runnable: false, migratable: false };
-    let optional = Filter { optional: true, runnable: false };
-    let runnable = Filter { optional: false, runnable: true };
-    let both = Filter { optional: true, runnable: true };
+    let pair = OrderedPair { first, then, first_rsc, then_rsc, node, first_flags };
     let has = |flag: u32| kind & flag != 0;
-    let run = |planned: &mut Planned, rsc, flags, filter, kind| {
-        dispatch(planned, rsc, first, then, node, flags, filter, kind)
-    };
     if has(FIRST_IMPLIES_THEN) {
-        if let Some(rsc) = then_rsc {
-            changed.merge(run(planned, rsc, only_optional, optional, FIRST_IMPLIES_THEN));
-        } else if !first_flags.optional && planned.placed.book[then].optional {
-            planned.placed.book[then].optional = false;
-            changed.then = true;
-        }
+        changed.merge(pair.first_implies_then(planned));
     }
-    if has(INTERMEDIATE_STOP)
-        && let Some(rsc) = then_rsc
-    {
-        changed.merge(run(planned, rsc, first_flags, both, INTERMEDIATE_STOP));
+    if has(INTERMEDIATE_STOP) {
+        changed.merge(pair.dispatch_to_then(planned, Filter::BOTH, INTERMEDIATE_STOP));
     }
     if has(THEN_IMPLIES_FIRST) {
-        if let Some(rsc) = first_rsc {
-            // Make `first` required if `then` is required. For a clone, only the instances on the
-            // first action's node are considered.
-            changed.merge(run(planned, rsc, first_flags, optional, THEN_IMPLIES_FIRST));
-        } else if !first_flags.optional && planned.placed.book[first].runnable {
-            planned.placed.book[first].runnable = false;
-            changed.first = true;
-        }
+        changed.merge(pair.then_implies_first(planned));
     }
-    if has(PROMOTED_IMPLIES_FIRST)
-        && let Some(rsc) = then_rsc
-    {
-        changed.merge(run(planned, rsc, only_optional, optional, PROMOTED_IMPLIES_FIRST));
+    if has(PROMOTED_IMPLIES_FIRST) {
+        let pair = pair.only_optional();
+        changed.merge(pair.dispatch_to_then(planned, Filter::OPTIONAL, PROMOTED_IMPLIES_FIRST));
     }
     if has(MIN_RUNNABLE) {
-        if let Some(rsc) = then_rsc {
-            changed.merge(run(planned, rsc, first_flags, runnable, MIN_RUNNABLE));
-        } else if first_flags.runnable {
-            let action = &mut planned.placed.book[then];
-            action.runnable_before += 1;
-            if action.runnable_before >= action.required_before && !action.runnable {
-                action.runnable = true;
-                changed.then = true;
-            }
-        }
+        changed.merge(pair.min_runnable(planned));
     }
-    if has(NESTED_PROBE)
-        && let Some(rsc) = then_rsc
-    {
+    if has(NESTED_PROBE) && then_rsc.is_some() {
         let about_to_stop = !first_flags.runnable
             && first_rsc.is_some_and(|f| !planned.placed.cluster[f].running_on.is_empty());
         if about_to_stop {
             planned.placed.book[then].before[at].flags = 0;
         } else {
-            changed.merge(run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS));
+            changed.merge(pair.unrunnable_first_blocks(planned));
         }
     }
     if has(UNRUNNABLE_FIRST_BLOCKS) {
-        if let Some(rsc) = then_rsc {
-            changed.merge(run(planned, rsc, first_flags, runnable, UNRUNNABLE_FIRST_BLOCKS));
-        } else if !first_flags.runnable && planned.placed.book[then].runnable {
-            planned.placed.book[then].runnable = false;
-            changed.then = true;
-        }
+        changed.merge(pair.unrunnable_first_blocks(planned));
     }
-    if let Some(rsc) = then_rsc {
-        for (flag, filter) in [
-            (UNMIGRATABLE_THEN_BLOCKS, optional),
-            (FIRST_ELSE_THEN, optional),
-            (ORDERED, runnable),
-            (ASYMMETRIC, runnable),
-        ] {
-            if has(flag) {
-                changed.merge(run(planned, rsc, first_flags, filter, flag));
-            }
+    for (flag, filter) in [
+        (UNMIGRATABLE_THEN_BLOCKS, Filter::OPTIONAL),
+        (FIRST_ELSE_THEN, Filter::OPTIONAL),
+        (ORDERED, Filter::RUNNABLE),
+        (ASYMMETRIC, Filter::RUNNABLE),
+    ] {
+        if has(flag) {
+            changed.merge(pair.dispatch_to_then(planned, filter, flag));
         }
     }
     keep_in_graph(planned, kind, (first, first_flags), (then, then_flags));
@@ -308,6 +275,90 @@ fn apply(
         changed.then = true;
     }
     changed
+}
+
+/// The two actions of an ordering, with a method for each rule that also applies to actions without
+/// a resource.
+#[derive(Clone, Copy)]
+struct OrderedPair {
+    first: ActionIx,
+    then: ActionIx,
+    first_rsc: Option<ResourceIx>,
+    then_rsc: Option<ResourceIx>,
+    /// The node whose instances the ordering concerns.
+    node: Option<NodeIx>,
+    first_flags: Flags,
+}
+
+impl OrderedPair {
+    /// Returns the pair with only the `optional` flag of the first action.
+    fn only_optional(&self) -> Self {
+        let optional = self.first_flags.optional;
+        Self { first_flags: Flags { optional, runnable: false, migratable: false }, ..*self }
+    }
+
+    /// Applies an ordering through the resource of `then`, if it has one.
+    fn dispatch_to_then(&self, planned: &mut Planned, filter: Filter, kind: u32) -> Changed {
+        let Some(rsc) = self.then_rsc else { return Changed::default() };
+        dispatch(planned, rsc, self.first, self.then, self.node, self.first_flags, filter, kind)
+    }
+
+    fn first_implies_then(&self, planned: &mut Planned) -> Changed {
+        if self.then_rsc.is_some() {
+            let pair = self.only_optional();
+            return pair.dispatch_to_then(planned, Filter::OPTIONAL, FIRST_IMPLIES_THEN);
+        }
+        let mut changed = Changed::default();
+        if !self.first_flags.optional && planned.placed.book[self.then].optional {
+            planned.placed.book[self.then].optional = false;
+            changed.then = true;
+        }
+        changed
+    }
+
+    fn then_implies_first(&self, planned: &mut Planned) -> Changed {
+        let Self { first, then, node, first_flags, .. } = *self;
+        if let Some(rsc) = self.first_rsc {
+            // Make `first` required if `then` is required. For a clone, only the instances on the
+            // first action's node are considered.
+            let (filter, kind) = (Filter::OPTIONAL, THEN_IMPLIES_FIRST);
+            return dispatch(planned, rsc, first, then, node, first_flags, filter, kind);
+        }
+        let mut changed = Changed::default();
+        if !first_flags.optional && planned.placed.book[first].runnable {
+            planned.placed.book[first].runnable = false;
+            changed.first = true;
+        }
+        changed
+    }
+
+    fn min_runnable(&self, planned: &mut Planned) -> Changed {
+        if self.then_rsc.is_some() {
+            return self.dispatch_to_then(planned, Filter::RUNNABLE, MIN_RUNNABLE);
+        }
+        let mut changed = Changed::default();
+        if self.first_flags.runnable {
+            let action = &mut planned.placed.book[self.then];
+            action.runnable_before += 1;
+            if action.runnable_before >= action.required_before && !action.runnable {
+                action.runnable = true;
+                changed.then = true;
+            }
+        }
+        changed
+    }
+
+    fn unrunnable_first_blocks(&self, planned: &mut Planned) -> Changed {
+        if self.then_rsc.is_some() {
+            return self.dispatch_to_then(planned, Filter::RUNNABLE, UNRUNNABLE_FIRST_BLOCKS);
+        }
+        let mut changed = Changed::default();
+        if !self.first_flags.runnable && planned.placed.book[self.then].runnable {
+            planned.placed.book[self.then].runnable = false;
+            changed.then = true;
+        }
+        changed
+    }
 }
 
 /// Keeps an action in the graph if an ordering of this `kind` ties it to a required one.

@@ -186,6 +186,13 @@ impl Playback {
         if entry.status != exec::DONE && entry.status != exec::ERROR {
             return;
         }
+        self.judge_exit_code(cluster, entry, expired);
+    }
+
+    /// Sets the execution status of a completed entry from its exit code, and notes the role that
+    /// the code shows.
+    fn judge_exit_code(&mut self, cluster: &mut Cluster, entry: &mut Entry, expired: bool) {
+        let rsc = self.rsc;
         let expected = entry.expected_rc();
         let probe = entry.is_probe();
         // The operation succeeded if it returned the expected exit code. If the transition key is
@@ -339,10 +346,14 @@ impl Playback {
                 }
             }
         }
-        if !clear_failure {
-            return;
+        if clear_failure {
+            self.end_recovery(&mut unpacked.cluster);
         }
-        let rsc = &mut unpacked.cluster[rsc];
+    }
+
+    /// Drops the response to an earlier failure, unless that response outlasts a recovery.
+    fn end_recovery(&mut self, cluster: &mut Cluster) {
+        let rsc = &mut cluster[self.rsc];
         match self.on_fail {
             OnFail::Stop | OnFail::Ban | OnFail::Fence | OnFail::Standby => {}
             OnFail::Block
@@ -363,31 +374,58 @@ impl Playback {
     }
 
     fn fail(&mut self, unpacked: &mut Unpacked, entry: &Entry, on_fail: OnFail, role: Role) {
-        let (rsc, node) = (self.rsc, self.node);
+        let rsc = self.rsc;
         self.last_failure =
             Some(Failure { key: entry.key().to_owned(), last_change: entry.last_change });
         let asymmetric_probe = !unpacked.cluster.properties.symmetric
             && entry.is_probe()
             && entry.rc == rc::NOT_INSTALLED;
         if !asymmetric_probe {
-            let text = format!(
-                "Unexpected result ({}) was recorded for {} of {} on {}",
-                model::OcfCode::from_code(entry.rc),
-                if entry.is_probe() { "probe" } else { entry.task_name() },
-                unpacked.cluster[rsc].id,
-                unpacked.cluster[node].name,
-            );
-            let failed_resource = Some(unpacked.cluster[rsc].id.to_string());
-            unpacked.cluster.messages.push(crate::Message {
-                level: Level::Warning,
-                text,
-                failed_resource,
-            });
+            self.warn_of_failure(&mut unpacked.cluster, entry);
             self.record(unpacked, entry);
         }
         if self.on_fail.compare(on_fail).is_lt() {
             self.on_fail = on_fail;
         }
+        self.apply_failed_task(unpacked, entry, on_fail);
+        let cluster = &mut unpacked.cluster;
+        if entry.is_probe() && entry.rc == rc::NOT_INSTALLED {
+            cluster[rsc].role = Role::Stopped;
+        } else if cluster[rsc].role < Role::Started {
+            self.set_active(cluster);
+        }
+        if role != Role::Started && cluster[rsc].next_role < role {
+            cluster[rsc].next_role = role;
+        }
+        if role == Role::Stopped {
+            let mut top = rsc;
+            if let Some(clone) = cluster.clone_of(rsc)
+                && !cluster[clone].unique
+            {
+                top = clone;
+            }
+            let cause = Cause::BuiltIn(BuiltIn::OnFailStop);
+            // Ban the resource from all nodes, including those that no constraint has allowed yet.
+            // Banning a clone is enough, because its instances respect its scores.
+            unpacked.locate_itself_everywhere(top, Score::MINUS_INFINITY, cause);
+        }
+    }
+
+    fn warn_of_failure(&self, cluster: &mut Cluster, entry: &Entry) {
+        let text = format!(
+            "Unexpected result ({}) was recorded for {} of {} on {}",
+            model::OcfCode::from_code(entry.rc),
+            if entry.is_probe() { "probe" } else { entry.task_name() },
+            cluster[self.rsc].id,
+            cluster[self.node].name,
+        );
+        let failed_resource = Some(cluster[self.rsc].id.to_string());
+        cluster.messages.push(crate::Message { level: Level::Warning, text, failed_resource });
+    }
+
+    /// Applies the consequences of a failure that depend on the kind of operation.
+    fn apply_failed_task(&self, unpacked: &mut Unpacked, entry: &Entry, on_fail: OnFail) {
+        let (rsc, node) = (self.rsc, self.node);
         match entry.task {
             Some(task::STOP) => {
                 unpacked.locate(
@@ -418,27 +456,6 @@ impl Playback {
                 }
             }
             _ => {}
-        }
-        let cluster = &mut unpacked.cluster;
-        if entry.is_probe() && entry.rc == rc::NOT_INSTALLED {
-            cluster[rsc].role = Role::Stopped;
-        } else if cluster[rsc].role < Role::Started {
-            self.set_active(cluster);
-        }
-        if role != Role::Started && cluster[rsc].next_role < role {
-            cluster[rsc].next_role = role;
-        }
-        if role == Role::Stopped {
-            let mut top = rsc;
-            if let Some(clone) = cluster.clone_of(rsc)
-                && !cluster[clone].unique
-            {
-                top = clone;
-            }
-            let cause = Cause::BuiltIn(BuiltIn::OnFailStop);
-            // Ban the resource from all nodes, including those that no constraint has allowed yet.
-            // Banning a clone is enough, because its instances respect its scores.
-            unpacked.locate_itself_everywhere(top, Score::MINUS_INFINITY, cause);
         }
     }
 

@@ -68,13 +68,7 @@ impl Unpacked {
             rsc.managed = false;
             rsc.maintenance = true;
         }
-        rsc.multiple_active = match text("multiple-active").map(str::to_ascii_lowercase).as_deref()
-        {
-            Some("stop_only") => MultipleActive::StopOnly,
-            Some("block") => MultipleActive::Block,
-            Some("stop_unexpected") => MultipleActive::StopUnexpected,
-            _ => MultipleActive::StopStart,
-        };
+        rsc.multiple_active = multiple_active(text("multiple-active"));
         rsc.restart_on_dependency = text("restart-type") == Some("restart");
         let stickiness = text("resource-stickiness").filter(|_| !for_instances);
         rsc.stickiness = stickiness.and_then(values::score).unwrap_or_default();
@@ -92,28 +86,21 @@ impl Unpacked {
         rsc.failure_timeout_s = text("failure-timeout")
             .map_or(0, |t| i64::try_from(values::milliseconds(t).div_ceil(1000)).unwrap_or(0));
         if rsc.is_remote {
-            let context = self.cluster.context();
-            let mut parameters = Pairs::new();
-            let mut next = None;
-            pairs::collect(
-                &rsc.xml,
-                "instance_attributes",
-                &context,
-                None,
-                &mut parameters,
-                &mut next,
-            );
+            let parameters = self.pairs_of(rsc, "instance_attributes");
             if let Some(interval) = parameters.get("reconnect_interval") {
                 rsc.reconnect_ms = values::milliseconds(interval);
                 rsc.failure_timeout_s = i64::try_from(rsc.reconnect_ms / 1000).unwrap_or(i64::MAX);
             }
         }
         rsc.meta = meta;
-        let context = self.cluster.context();
-        let mut need = Pairs::new();
-        let mut next = None;
-        pairs::collect(&rsc.xml, "utilization", &context, None, &mut need, &mut next);
-        rsc.utilization = amounts(&need);
+        rsc.utilization = amounts(&self.pairs_of(rsc, "utilization"));
+    }
+
+    /// Returns the pairs of a resource's sets named `set_name` whose rules are satisfied.
+    fn pairs_of(&self, rsc: &Resource, set_name: &str) -> Pairs {
+        let mut all = Pairs::new();
+        pairs::collect(&rsc.xml, set_name, &self.cluster.context(), None, &mut all, &mut None);
+        all
     }
 
     fn requires(&self, rsc: &Resource, text: Option<&str>) -> Requires {
@@ -131,6 +118,15 @@ impl Unpacked {
             _ if properties.quorum_policy == QuorumPolicy::Ignore => Requires::Nothing,
             _ => Requires::Quorum,
         }
+    }
+}
+
+fn multiple_active(text: Option<&str>) -> MultipleActive {
+    match text.map(str::to_ascii_lowercase).as_deref() {
+        Some("stop_only") => MultipleActive::StopOnly,
+        Some("block") => MultipleActive::Block,
+        Some("stop_unexpected") => MultipleActive::StopUnexpected,
+        _ => MultipleActive::StopStart,
     }
 }
 

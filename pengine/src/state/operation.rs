@@ -141,15 +141,9 @@ pub(crate) fn meta(
     let probe = key.task == task::MONITOR && key.interval_ms == 0;
     if probe
         && op.is_none()
-        && let Some(monitor) = shortest_monitor(cluster, resource)
+        && let Some(timeout) = monitor_timeout(cluster, resource, &context)
     {
-        let mut of_monitor = Pairs::new();
-        pairs::collect(&monitor, "meta_attributes", &context, None, &mut of_monitor, &mut next);
-        let timeout =
-            monitor.get("timeout").map(str::to_owned).or_else(|| of_monitor.remove("timeout"));
-        if let Some(timeout) = timeout {
-            out.insert("timeout".into(), timeout);
-        }
+        out.insert("timeout".into(), timeout);
     }
     if let Some(op) = op {
         pairs::collect(op, "meta_attributes", &context, None, &mut out, &mut next);
@@ -166,18 +160,7 @@ pub(crate) fn meta(
     if out.get("on-fail").is_some_and(|value| !allowed_for(Some(key.task), value)) {
         out.remove("on-fail");
     }
-    // Normalize `start-delay`, or derive it from `interval-origin`.
-    if let Some(delay) = out.get("start-delay").cloned() {
-        out.insert("start-delay".into(), values::milliseconds(&delay).to_string());
-    } else if let (Some(origin), Some(op)) = (out.get("interval-origin"), op) {
-        let interval_s = i64::try_from(interval_of(op) / 1000).unwrap_or(0);
-        let origin = cluster.zone.read(origin, cluster.now);
-        if let (Some(origin), true) = (origin, interval_s > 0) {
-            let since = (cluster.now - origin.seconds).rem_euclid(interval_s);
-            let delay = if since == 0 { 0 } else { interval_s - since };
-            out.insert("start-delay".into(), (delay * 1000).to_string());
-        }
-    }
+    normalize_start_delay(cluster, op, &mut out);
     if key.interval_ms > 0 {
         out.insert("interval".into(), key.interval_ms.to_string());
     } else {
@@ -198,6 +181,33 @@ pub(crate) fn meta(
         }
     }
     out
+}
+
+/// Returns the timeout of a resource's most frequent monitor.
+fn monitor_timeout(
+    cluster: &Cluster,
+    resource: ResourceIx,
+    context: &Context<'_>,
+) -> Option<String> {
+    let monitor = shortest_monitor(cluster, resource)?;
+    let mut of_monitor = Pairs::new();
+    pairs::collect(&monitor, "meta_attributes", context, None, &mut of_monitor, &mut None);
+    monitor.get("timeout").map(str::to_owned).or_else(|| of_monitor.remove("timeout"))
+}
+
+/// Converts `start-delay` to milliseconds, or derives it from `interval-origin`.
+fn normalize_start_delay(cluster: &Cluster, op: Option<&Element>, out: &mut Pairs) {
+    if let Some(delay) = out.get("start-delay").cloned() {
+        out.insert("start-delay".into(), values::milliseconds(&delay).to_string());
+    } else if let (Some(origin), Some(op)) = (out.get("interval-origin"), op) {
+        let interval_s = i64::try_from(interval_of(op) / 1000).unwrap_or(0);
+        let origin = cluster.zone.read(origin, cluster.now);
+        if let (Some(origin), true) = (origin, interval_s > 0) {
+            let since = (cluster.now - origin.seconds).rem_euclid(interval_s);
+            let delay = if since == 0 { 0 } else { interval_s - since };
+            out.insert("start-delay".into(), (delay * 1000).to_string());
+        }
+    }
 }
 
 /// Parses an `on-fail` value, or returns the operation's default handling.
