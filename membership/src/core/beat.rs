@@ -266,6 +266,11 @@ impl Heartbeat {
                 (true, true) => MUTUAL_OVERDUE,
             });
         }
+        self.encode_extensions(out);
+    }
+
+    /// Appends the optional fields that follow the contacts, with their own byte of flags.
+    fn encode_extensions(&self, out: &mut Vec<u8>) {
         let name = self.name.as_ref().map(|name| name.as_str().as_bytes());
         let name = name.filter(|name| name.len() <= NAME_BYTES_MAX);
         let named = if name.is_some() { HAS_NAME } else { 0 };
@@ -348,44 +353,41 @@ impl Heartbeat {
                     doubted: from.byte()?,
                 },
             },
-            contacts: {
-                // Allow two entries per node, because a restarted node may be listed with both its
-                // old and its new daemon run.
-                let count = from.count(2 * NODES_MAX)?;
-                let mut contacts = Vec::with_capacity(count);
-                for _ in 0..count {
-                    contacts.push(from.contact()?);
-                }
-                contacts
-            },
+            contacts: from.contacts()?,
             name: None,
             to_unlisted: false,
             device: None,
             log: None,
             interval_ms: HEARTBEAT_INTERVAL_MS_MAX,
         };
+        heartbeat.decode_extensions(&mut from)?;
+        Ok(heartbeat)
+    }
+
+    /// Reads the optional fields that follow the contacts.
+    fn decode_extensions(&mut self, from: &mut Reader<'_>) -> Result<(), DecodeError> {
         let more = if from.0.is_empty() { 0 } else { from.byte()? };
-        heartbeat.to_unlisted = more & TO_UNLISTED != 0;
+        self.to_unlisted = more & TO_UNLISTED != 0;
         if more & HAS_NAME != 0 {
-            heartbeat.name = Some(from.name()?);
+            self.name = Some(from.name()?);
         }
         if more & HAS_INTERVAL != 0 {
-            heartbeat.interval_ms =
+            self.interval_ms =
                 from.var()?.clamp(HEARTBEAT_INTERVAL_MS_MIN, HEARTBEAT_INTERVAL_MS_MAX);
         }
-        heartbeat.device = DEVICE_VOTES[usize::from((more >> DEVICE_SHIFT) & 3)];
+        self.device = DEVICE_VOTES[usize::from((more >> DEVICE_SHIFT) & 3)];
         if more & HAS_LOG != 0 {
             let position = (from.var()?, from.var()?);
             let share = SHARES.get(usize::from(from.byte()?));
-            heartbeat.log = share.map(|share| LogVerdict { position, share: *share });
+            self.log = share.map(|share| LogVerdict { position, share: *share });
         }
         if more & HAS_QUORUM_DIGEST != 0 {
-            heartbeat.quorum_digest = Some(from.fixed()?);
+            self.quorum_digest = Some(from.fixed()?);
         }
         if more & HAS_TOKEN_LIMIT != 0 {
-            heartbeat.token_limit_ms = Some(from.var()?);
+            self.token_limit_ms = Some(from.var()?);
         }
-        Ok(heartbeat)
+        Ok(())
     }
 }
 
@@ -458,6 +460,17 @@ impl Reader<'_> {
         let (name, rest) = self.0.split_at_checked(length).ok_or(DecodeError::Truncated)?;
         self.0 = rest;
         std::str::from_utf8(name).map(NodeName::new).map_err(|_| DecodeError::InvalidName)
+    }
+
+    fn contacts(&mut self) -> Result<Vec<ContactReport>, DecodeError> {
+        // Allow two entries per node, because a restarted node may be listed with both its old and
+        // its new daemon run.
+        let count = self.count(2 * NODES_MAX)?;
+        let mut contacts = Vec::with_capacity(count);
+        for _ in 0..count {
+            contacts.push(self.contact()?);
+        }
+        Ok(contacts)
     }
 
     fn contact(&mut self) -> Result<ContactReport, DecodeError> {

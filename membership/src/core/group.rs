@@ -22,7 +22,7 @@ use model::quorum_device::{DeviceQuestion, DeviceVote};
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Member, Monotonic, NodeId, Safeguard, View};
+use model::{BootId, Incarnation, Member, Monotonic, NodeId, Safeguard, View};
 
 use self::outdated::NewerSettings;
 use self::token_limit::TokenLimit;
@@ -327,6 +327,30 @@ impl Group {
         let random = &mut self.random;
         let token = self.conf.token_ms;
         let heard = peer.on_heartbeat(now, link, heartbeat, &self.me, token, || random.u64(..));
+        self.apply_outcome(now, from, (boot, incarnation), heard, out);
+        self.unreadable_peers.remove(&from);
+        let name = self.conf.name_of(from);
+        self.warned.remove_resolved(|known| {
+            matches!(known, Warning::Unreadable { node, .. } if *node == name)
+                || matches!(known, Warning::ConfDiffers { node, .. } if same_conf && *node == name)
+        });
+        if !same_conf {
+            let node = name;
+            let ours = self.conf.version;
+            self.warn(now, Warning::ConfDiffers { node, theirs, ours }, out);
+        }
+    }
+
+    /// Reports that a peer has left, appeared or restarted, if its heartbeat shows that.
+    fn apply_outcome(
+        &mut self,
+        now: Monotonic,
+        from: NodeId,
+        (boot, incarnation): (BootId, Incarnation),
+        heard: HeartbeatOutcome,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(peer) = self.peers.get_mut(&from) else { return };
         let in_view = self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(&from));
         match heard {
             HeartbeatOutcome::Unchanged => {}
@@ -346,7 +370,7 @@ impl Group {
                 }
                 if same_boot && !left && in_view && !peer.barred {
                     if let Some(contact) = &mut peer.contact {
-                        contact.presumed_until = Some(now + token);
+                        contact.presumed_until = Some(now + self.conf.token_ms);
                     }
                     out.push(Effect::MemberRestarted { node: from, incarnation });
                 } else {
@@ -355,17 +379,6 @@ impl Group {
                     out.push(Effect::Peer { node: from, change });
                 }
             }
-        }
-        self.unreadable_peers.remove(&from);
-        let name = self.conf.name_of(from);
-        self.warned.remove_resolved(|known| {
-            matches!(known, Warning::Unreadable { node, .. } if *node == name)
-                || matches!(known, Warning::ConfDiffers { node, .. } if same_conf && *node == name)
-        });
-        if !same_conf {
-            let node = name;
-            let ours = self.conf.version;
-            self.warn(now, Warning::ConfDiffers { node, theirs, ours }, out);
         }
     }
 

@@ -213,6 +213,106 @@ impl VoteHistory {
     }
 }
 
+/// The count of a view's votes, and the facts by which the log may overrule that count.
+struct Tally {
+    /// The votes of the members, without the quorum device.
+    of_nodes: u32,
+    total: u32,
+    expected: u32,
+    needed: u32,
+    two_node: bool,
+    by_tie_breaker: bool,
+    /// `true` if the votes suffice for quorum.
+    has_votes: bool,
+    /// `true` if the members have more than half of the votes of all nodes.
+    is_majority: bool,
+    /// `true` if the members get quorum without enough votes once all other voters are off.
+    may_continue_alone: bool,
+}
+
+impl Tally {
+    fn count(
+        rules: &VoteRules,
+        nodelist: &BTreeMap<NodeId, u32>,
+        members: &BTreeMap<NodeId, VoteClaim>,
+        support: Support,
+        history: &VoteHistory,
+    ) -> Self {
+        let of_nodes: u32 = members.values().map(|claim| claim.votes).sum();
+        let with_device = of_nodes.saturating_add(rules.device_votes());
+        let total =
+            if support.device == Some(DeviceVote::Granted) { with_device } else { of_nodes };
+        let expected = history.expected.saturating_add(rules.device_votes());
+        let two_node = rules.two_node && expected == 2 && members.len() <= 2;
+        let needed = if two_node { 1 } else { expected / 2 + 1 };
+
+        // Take the tie-breaker node from the latest quorate membership that any member reports,
+        // because that is the membership that has split.
+        let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
+        let is_half = !two_node && total.saturating_mul(2) == expected;
+        let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
+        let may_tie = is_half && rules.auto_tie_breaker.is_some();
+        let by_tie_breaker = may_tie && has_winner;
+        let has_votes = total >= needed || by_tie_breaker;
+        let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
+        // Nodes that boot need the device, because an operator may have let the others continue.
+        let has_lasted = history.has_had_quorum
+            || history.is_resuming
+            || members.values().any(|claim| claim.quorate);
+        // The first answer after a restart takes two tokens, which a watchdog may not allow.
+        let is_silent =
+            support.device.map_or(history.is_resuming, |vote| vote == DeviceVote::Unreachable);
+        let outlasts_device =
+            is_silent && (has_lasted || history.is_set_by_operator) && with_device >= needed;
+        // `ffsplit` denies its vote to fewer than half of the nodes, even if no others are left.
+        let is_recovered = history.is_set_by_operator
+            && of_nodes >= history.expected
+            && of_nodes.saturating_mul(2) < nodelist.values().sum();
+        let may_continue_alone = may_tie || outlasts_device || is_recovered;
+        Self {
+            of_nodes,
+            total,
+            expected,
+            needed,
+            two_node,
+            by_tie_breaker,
+            has_votes,
+            is_majority,
+            may_continue_alone,
+        }
+    }
+
+    /// Returns the reason for which the view's share of the log's voters overrules the votes, if it
+    /// does.
+    fn by_log(&self, rules: &VoteRules, share: Option<Share>) -> Option<ByLog> {
+        let Self { has_votes, is_majority, may_continue_alone, .. } = *self;
+        let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
+        match share {
+            Some(Share::Minority | Share::ChangingHalf) if has_votes && needs_log => {
+                Some(ByLog::TooFewVoters)
+            }
+            Some(Share::NoLog) if has_votes && needs_log && !is_majority => {
+                Some(ByLog::TooFewVoters)
+            }
+            Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
+            // No other partition could act, so there is nothing for a tie breaker or a device to
+            // decide.
+            Some(Share::Everything) if !has_votes && may_continue_alone => {
+                Some(ByLog::OthersAreOff)
+            }
+            // The device may choose a minority, but that cannot have quorum.
+            Some(Share::Majority | Share::Everything) | None if !has_votes && is_majority => {
+                Some(ByLog::Majority)
+            }
+            // A member runs an older version, which counts only the votes of the nodes.
+            None if has_votes && !is_majority && rules.device.is_some() => {
+                Some(ByLog::TooFewVoters)
+            }
+            Some(_) | None => None,
+        }
+    }
+}
+
 /// Computes the quorum of membership `number` and updates `history`.
 ///
 /// `members` holds the vote information announced by each member, including this node. `nodelist`
@@ -226,61 +326,17 @@ pub fn compute_quorum(
     support: Support,
     history: &mut VoteHistory,
 ) -> Quorum {
-    let of_nodes: u32 = members.values().map(|claim| claim.votes).sum();
-    let with_device = of_nodes.saturating_add(rules.device_votes());
-    let total = if support.device == Some(DeviceVote::Granted) { with_device } else { of_nodes };
-    let expected = history.expected.saturating_add(rules.device_votes());
-    let two_node = rules.two_node && expected == 2 && members.len() <= 2;
-    let needed = if two_node { 1 } else { expected / 2 + 1 };
-
+    let tally = Tally::count(rules, nodelist, members, support, history);
+    let Tally { of_nodes, total, expected, needed, two_node, by_tie_breaker, has_votes, .. } =
+        tally;
+    history.is_resuming &= support.device.is_none();
     let known_over = members.values().any(|claim| claim.quorate || claim.wait_for_all_satisfied);
     if of_nodes >= history.expected || known_over {
         history.wait_for_all_satisfied = true;
     }
     let held_back = rules.wait_for_all && !history.wait_for_all_satisfied;
 
-    // Take the tie-breaker node from the latest quorate membership that any member reports, because
-    // that is the membership that has split.
-    let winner = members.values().filter_map(|claim| claim.tie).max().map(|(_, winner)| winner);
-    let is_half = !two_node && total.saturating_mul(2) == expected;
-    let has_winner = winner.is_some_and(|winner| members.contains_key(&winner));
-    let may_tie = is_half && rules.auto_tie_breaker.is_some();
-    let by_tie_breaker = may_tie && has_winner;
-    let has_votes = total >= needed || by_tie_breaker;
-    let is_majority = of_nodes > history.expected.max(nodelist.values().sum()) / 2;
-    // Nodes that boot need the device, because an operator may have let the others continue.
-    let has_lasted = history.has_had_quorum
-        || history.is_resuming
-        || members.values().any(|claim| claim.quorate);
-    // The first answer after a restart takes two tokens, which a watchdog may not allow.
-    let is_silent =
-        support.device.map_or(history.is_resuming, |vote| vote == DeviceVote::Unreachable);
-    history.is_resuming &= support.device.is_none();
-    let outlasts_device =
-        is_silent && (has_lasted || history.is_set_by_operator) && with_device >= needed;
-    // `ffsplit` denies its vote to fewer than half of the nodes, even if no others are left.
-    let is_recovered = history.is_set_by_operator
-        && of_nodes >= history.expected
-        && of_nodes.saturating_mul(2) < nodelist.values().sum();
-    let needs_log = Safeguard::QuorumNeedsLog.is_enabled();
-    let by_log = match support.log {
-        Some(Share::Minority | Share::ChangingHalf) if has_votes && needs_log => {
-            Some(ByLog::TooFewVoters)
-        }
-        Some(Share::NoLog) if has_votes && needs_log && !is_majority => Some(ByLog::TooFewVoters),
-        Some(Share::DoubtfulHalf) if has_votes && needs_log => Some(ByLog::OthersNotSeen),
-        // No other partition could act, so there is nothing for a tie breaker or a device to decide.
-        Some(Share::Everything) if !has_votes && (may_tie || outlasts_device || is_recovered) => {
-            Some(ByLog::OthersAreOff)
-        }
-        // The device may choose a minority, but that cannot have quorum.
-        Some(Share::Majority | Share::Everything) | None if !has_votes && is_majority => {
-            Some(ByLog::Majority)
-        }
-        // A member runs an older version, which counts only the votes of the nodes.
-        None if has_votes && !is_majority && rules.device.is_some() => Some(ByLog::TooFewVoters),
-        Some(_) | None => None,
-    };
+    let by_log = tally.by_log(rules, support.log);
     let enough =
         by_log.map_or(has_votes, |by_log| matches!(by_log, ByLog::OthersAreOff | ByLog::Majority));
     let quorate = enough && !held_back;

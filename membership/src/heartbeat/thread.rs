@@ -214,28 +214,33 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     // log, and a half would lose its quorum. An empty claim leaves the verdict to them.
     thread.handle_event(Event::Log(Box::default()));
     thread.handle_event(Event::Tick { late_ms: 0 });
-    while !thread.left && !thread.stop {
-        // Compute the deadline from the time of the last event, not from the current time. If the
-        // thread was paused since that event, `late_ms` then includes the pause.
-        let due = thread.group.wake_at(thread.seen_at);
-        thread.wait(thread.device_lease.map_or(due, |(_, end)| due.min(end)), &woken);
-        thread.seen_at = thread.now();
-        let late_ms = thread.seen_at.since(due);
-        // Report how late this thread woke before handling any other event. Otherwise the state
-        // machine would declare its peers lost after a local pause.
-        thread.handle_event(Event::Tick { late_ms });
-        thread.refresh_neighbors();
-        thread.watch_controller();
-        thread.receive_packets();
-        let mut drained = [0; 64];
-        while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
-        thread.process_commands(inbox);
-        thread.expire_device_lease();
-        thread.reopen();
-    }
+    thread.serve(inbox, &mut woken);
 }
 
 impl<Tell: FnMut(Notice)> Thread<Tell> {
+    /// Handles packets, commands and deadlines until the node has left or the thread must stop.
+    fn serve(&mut self, inbox: &Inbox, woken: &mut UnixStream) {
+        while !self.left && !self.stop {
+            // Compute the deadline from the time of the last event, not from the current time. If
+            // the thread was paused since that event, `late_ms` then includes the pause.
+            let due = self.group.wake_at(self.seen_at);
+            self.wait(self.device_lease.map_or(due, |(_, end)| due.min(end)), woken);
+            self.seen_at = self.now();
+            let late_ms = self.seen_at.since(due);
+            // Report how late this thread woke before handling any other event. Otherwise the state
+            // machine would declare its peers lost after a local pause.
+            self.handle_event(Event::Tick { late_ms });
+            self.refresh_neighbors();
+            self.watch_controller();
+            self.receive_packets();
+            let mut drained = [0; 64];
+            while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
+            self.process_commands(inbox);
+            self.expire_device_lease();
+            self.reopen();
+        }
+    }
+
     fn now(&self) -> Monotonic {
         Monotonic(self.shared.now_ms())
     }

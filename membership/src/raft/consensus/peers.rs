@@ -490,6 +490,19 @@ impl Consensus {
             }
             return;
         }
+        self.compare_logs(from, token, is_new, greeting, out);
+    }
+
+    /// Starts a session with a peer, keeps the peer out or gives way to it, depending on how its
+    /// log relates to the local one. `is_new` is `true` for the first greeting with this `token`.
+    fn compare_logs(
+        &mut self,
+        from: NodeId,
+        token: SessionToken,
+        is_new: bool,
+        greeting: Greeting,
+        out: &mut Vec<Effect>,
+    ) {
         while self.commit_forgotten_generation(&greeting.lineage, out) {}
         match lineage::relate(&self.own.lineage, &greeting.lineage) {
             Relation::Behind | Relation::Diverged { .. } if self.must_await_leader(&greeting) => {

@@ -3,8 +3,8 @@
 
 use model::{NodeId, Term};
 use prost::Message as _;
-use raft::StateRole;
 use raft::eraftpb;
+use raft::{Ready, StateRole};
 
 use super::phase::{Replacement, Replacing};
 use super::{Consensus, InFlight, node_id};
@@ -50,72 +50,97 @@ impl Consensus {
             let Some(raw) = self.phase.raw_mut().filter(|raw| raw.has_ready()) else { return };
             let mut ready = raw.ready();
             let messages = ready.take_messages();
-            let mut after_disk = ready.take_persisted_messages();
+            let after_disk = ready.take_persisted_messages();
             let committed = ready.take_committed_entries();
             let confirmed = ready.take_read_states();
             // A node that forgot the commit of a voter change would wait for the former voters.
             let changes_voters = committed.iter().any(|entry| entry.entry_type != 0);
-            let (number, must_sync) = (ready.number(), ready.must_sync());
-            let snapshot = (!ready.snapshot().is_empty()).then(|| ready.snapshot().clone());
-            let entries = ready.take_entries();
-            let hard = ready.hs().cloned();
-
-            let bytes = entries.iter().map(|entry| entry.data.len()).sum::<usize>()
-                + snapshot.as_ref().map_or(0, |snapshot| snapshot.data.len());
-            self.note_large_write(bytes);
-            let mut records = Vec::new();
-            let Some(raw) = self.phase.raw_mut() else { return };
-            if let Some(hard) = &hard {
-                raw.mut_store().set_hard(hard.clone());
-            }
-            if let Some(snapshot) = snapshot {
-                records.extend(self.former.take().map(|former| former.archive));
-                records.push(self.install(snapshot, out));
-            } else if let Some(hard) = hard.as_ref().filter(|_| self.former.is_none()) {
-                records.push(Record::hard(convert::hard_to_record(hard)));
-            }
-            let Some(raw) = self.phase.raw_mut() else { return };
-            if !entries.is_empty() {
-                raw.mut_store().append(&entries);
-                let entries = entries.iter().map(convert::entry_to_record).collect();
-                records.push(Record::append(entries));
-            }
-            raw.advance_append_async(ready);
-
-            if changes_voters && records.is_empty() {
-                records.push(Record::hard(raw.store().hard_record()));
-            }
-            if !records.is_empty() {
-                let seq = self.persist(records, must_sync || changes_voters, out);
-                if changes_voters {
-                    self.unsynced_voters = Some(seq);
-                }
-
-                if must_sync {
-                    let (since, messages) = (self.now, Vec::new());
-                    self.in_flight.push_back(InFlight { seq, number, messages, since });
-                }
+            let number = ready.number();
+            if !self.store_ready(ready, changes_voters, out) {
+                return;
             }
             for message in messages {
                 self.send_raft(message, out);
             }
-            self.respond_while_disk_is_busy(&mut after_disk, out);
-            // Messages that must wait for the disk are attached to the last pending batch.
-            if let Some(last) = self.in_flight.back_mut() {
-                last.number = number;
-                last.messages.extend(after_disk);
-            } else {
-                if let Some(raw) = self.phase.raw_mut() {
-                    raw.on_persist_ready(number);
-                }
-                for message in after_disk {
-                    self.send_raft(message, out);
-                }
-            }
+            self.send_after_disk(number, after_disk, out);
             for state in confirmed {
                 self.confirmed(&state.request_ctx, out);
             }
             self.apply(&committed, out);
+        }
+    }
+
+    /// Puts the snapshot, entries and hard state of `ready` into the log, and emits them as one
+    /// batch. Returns `false` if raft no longer runs.
+    fn store_ready(
+        &mut self,
+        mut ready: Ready,
+        changes_voters: bool,
+        out: &mut Vec<Effect>,
+    ) -> bool {
+        let (number, must_sync) = (ready.number(), ready.must_sync());
+        let snapshot = (!ready.snapshot().is_empty()).then(|| ready.snapshot().clone());
+        let entries = ready.take_entries();
+        let hard = ready.hs().cloned();
+
+        let bytes = entries.iter().map(|entry| entry.data.len()).sum::<usize>()
+            + snapshot.as_ref().map_or(0, |snapshot| snapshot.data.len());
+        self.note_large_write(bytes);
+        let mut records = Vec::new();
+        let Some(raw) = self.phase.raw_mut() else { return false };
+        if let Some(hard) = &hard {
+            raw.mut_store().set_hard(hard.clone());
+        }
+        if let Some(snapshot) = snapshot {
+            records.extend(self.former.take().map(|former| former.archive));
+            records.push(self.install(snapshot, out));
+        } else if let Some(hard) = hard.as_ref().filter(|_| self.former.is_none()) {
+            records.push(Record::hard(convert::hard_to_record(hard)));
+        }
+        let Some(raw) = self.phase.raw_mut() else { return false };
+        if !entries.is_empty() {
+            raw.mut_store().append(&entries);
+            let entries = entries.iter().map(convert::entry_to_record).collect();
+            records.push(Record::append(entries));
+        }
+        raw.advance_append_async(ready);
+
+        if changes_voters && records.is_empty() {
+            records.push(Record::hard(raw.store().hard_record()));
+        }
+        if !records.is_empty() {
+            let seq = self.persist(records, must_sync || changes_voters, out);
+            if changes_voters {
+                self.unsynced_voters = Some(seq);
+            }
+
+            if must_sync {
+                let (since, messages) = (self.now, Vec::new());
+                self.in_flight.push_back(InFlight { seq, number, messages, since });
+            }
+        }
+        true
+    }
+
+    /// Sends the messages of the `Ready` with this `number` once all earlier writes are durable.
+    fn send_after_disk(
+        &mut self,
+        number: u64,
+        mut after_disk: Vec<eraftpb::Message>,
+        out: &mut Vec<Effect>,
+    ) {
+        self.respond_while_disk_is_busy(&mut after_disk, out);
+        // Messages that must wait for the disk are attached to the last pending batch.
+        if let Some(last) = self.in_flight.back_mut() {
+            last.number = number;
+            last.messages.extend(after_disk);
+        } else {
+            if let Some(raw) = self.phase.raw_mut() {
+                raw.on_persist_ready(number);
+            }
+            for message in after_disk {
+                self.send_raft(message, out);
+            }
         }
     }
 

@@ -452,18 +452,10 @@ impl Consensus {
         // Change the voters one at a time, because a joint change would require their votes.
         let others = self.voters().into_iter().filter(|node| *node != me);
         let mut changes: Vec<VoterChange> = others.map(VoterChange::Remove).collect();
-        let current = lineage::generation(&self.own.lineage);
-        let (generation, salt, unlicensed) = match licence {
-            Licence::Promoted { at } => {
-                changes.insert(0, VoterChange::Promote(me));
-                let seen = self.promoted_elsewhere.values().copied();
-                let known =
-                    seen.chain(self.successor.map(|one| one.promotion)).fold(current, u64::max);
-                (promoted_generation(known, at.0), self.version.1, false)
-            }
-            Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),
-            Licence::Unlicensed => (current + 1, u64::from(me.0), true),
-        };
+        if matches!(licence, Licence::Promoted { .. }) {
+            changes.insert(0, VoterChange::Promote(me));
+        }
+        let ancestor = self.next_ancestor(licence);
         self.abort_recovery("this node has continued alone in the meantime", out);
         self.abandon_half(out);
         self.forget_requests(None, out);
@@ -476,41 +468,14 @@ impl Consensus {
         // are being redefined here. Entries that raft had not yet passed to storage are dropped.
         // They were never acknowledged.
         let mut tail: Vec<eraftpb::Entry> = log.after(self.applied).cloned().collect();
-        for entry in &mut tail {
-            if entry.entry_type != 0 {
-                *entry = eraftpb::Entry {
-                    index: entry.index,
-                    term: entry.term,
-                    ..eraftpb::Entry::default()
-                };
-            }
-        }
+        blank_voter_changes(&mut tail);
         let mut context = self.context(RequestId(0));
         let members = self.members_with_copy().chain([me]);
         let consenting = members.filter(|_| matches!(licence, Licence::Promoted { .. }));
         let witnesses = consenting.map(|node| (node.0, last_term)).collect();
-        context.ancestor = Some(Ancestor {
-            generation,
-            by: me.0,
-            salt,
-            unlicensed,
-            witnesses,
-            ..Ancestor::default()
-        });
-        let mut index = log.last();
-        for (at, change) in changes.iter().enumerate() {
-            index += 1;
-            let change = conf_change(&[*change]);
-            let is_last = at + 1 == changes.len();
-            tail.push(eraftpb::Entry {
-                index,
-                term,
-                entry_type: eraftpb::EntryType::EntryConfChangeV2 as i32,
-                data: prost::Message::encode_to_vec(&change),
-                context: if is_last { context.encode_to_vec() } else { Vec::new() },
-                sync_log: false,
-            });
-        }
+        context.ancestor = Some(Ancestor { witnesses, ..ancestor });
+        tail.extend(change_entries(&changes, log.last(), term, &context));
+        let index = log.last() + changes.len() as u64;
         log.append(&tail);
         let vote = u64::from(me.0);
         log.set_hard(eraftpb::HardState { term, vote, commit: index });
@@ -531,6 +496,61 @@ impl Consensus {
             kind: Replacement::Forced { licence, request },
         }));
     }
+
+    /// Describes the generation that this node begins as the only voter, without its witnesses.
+    fn next_ancestor(&self, licence: Licence) -> Ancestor {
+        let me = self.config.node;
+        let current = lineage::generation(&self.own.lineage);
+        let (generation, salt, unlicensed) = match licence {
+            Licence::Promoted { at } => {
+                let seen = self.promoted_elsewhere.values().copied();
+                let known =
+                    seen.chain(self.successor.map(|one| one.promotion)).fold(current, u64::max);
+                (promoted_generation(known, at.0), self.version.1, false)
+            }
+            Licence::Fenced | Licence::Wiped => (current + 1, u64::from(me.0), false),
+            Licence::Unlicensed => (current + 1, u64::from(me.0), true),
+        };
+        Ancestor { generation, by: me.0, salt, unlicensed, ..Ancestor::default() }
+    }
+}
+
+/// Replaces each voter change by an empty entry with the same index and term.
+fn blank_voter_changes(entries: &mut [eraftpb::Entry]) {
+    for entry in entries {
+        if entry.entry_type != 0 {
+            *entry = eraftpb::Entry {
+                index: entry.index,
+                term: entry.term,
+                ..eraftpb::Entry::default()
+            };
+        }
+    }
+}
+
+/// Returns one entry for each change, following the index `last`. The final entry carries
+/// `context`.
+fn change_entries(
+    changes: &[VoterChange],
+    last: u64,
+    term: u64,
+    context: &Context,
+) -> Vec<eraftpb::Entry> {
+    let mut entries = Vec::new();
+    for (at, change) in changes.iter().enumerate() {
+        let index = last + 1 + at as u64;
+        let change = conf_change(&[*change]);
+        let is_last = at + 1 == changes.len();
+        entries.push(eraftpb::Entry {
+            index,
+            term,
+            entry_type: eraftpb::EntryType::EntryConfChangeV2 as i32,
+            data: prost::Message::encode_to_vec(&change),
+            context: if is_last { context.encode_to_vec() } else { Vec::new() },
+            sync_log: false,
+        });
+    }
+    entries
 }
 
 pub(super) fn conf_change(changes: &[VoterChange]) -> eraftpb::ConfChangeV2 {
