@@ -7,7 +7,7 @@ use model::{AgentAction, NodeId, ResourceId, base_id};
 use pengine::status::Status;
 
 use super::controller::Controller;
-use super::graph::{ActionId, ActionKind, GraphAction};
+use super::graph::{ActionId, ActionKind, GraphAction, GraphResource};
 use super::histories::newest;
 use super::in_flight::{OperationKey, executing_node};
 use super::interface::{Duty, Effect, Now};
@@ -50,21 +50,7 @@ impl Controller {
         load: &mut Load,
         out: &mut Vec<Effect>,
     ) {
-        let mut held = self.facts().held_for_remotes(now, runner.graph());
-        held.extend(self.facts().starts_held_for_guests(runner));
-        held.extend(self.facts().held_for_replicas(runner.graph()));
-        held.extend(self.held_for_operators(runner));
-        self.skip_stops_behind_failed_fencings(runner);
-        let open = [ActionState::Waiting, ActionState::InFlight];
-        let delayed = &held | &self.precautionary_fencings(runner, &open);
-        held.extend(premature_stops(runner.graph(), &delayed));
-        held.extend(
-            self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
-        );
-        held.extend(self.facts().held_for_routers(runner.graph()));
-        held.extend(self.facts().held_for_connection_probes(runner.graph()));
-        held.extend(self.facts().held_for_guests(runner));
-        held.extend(self.held_for_unfencings(runner));
+        let held = self.hold_actions(now, runner, out);
         let final_stops = self.facts().final_stops(runner.graph());
         let is_held = |this: &mut Self, action: &GraphAction, out: &mut Vec<Effect>| {
             let closes = final_stops.iter().find(|(stop, _)| *stop == action.id);
@@ -98,13 +84,7 @@ impl Controller {
             let status = &mut None;
             let is_probing = self.duty() == Duty::Dc && self.is_probing(&restarted);
             let left_promoted = self.left_promoted(runner);
-            let unsent =
-                runner.actions_in(ActionState::Waiting).take_while(|_| load.is_exhausted());
-            let unprobed: BTreeSet<_> = unsent
-                .filter_map(OperationKey::of_action)
-                .filter(OperationKey::is_probe)
-                .map(|key| key.node)
-                .collect();
+            let unprobed = unprobed_nodes(runner, load);
             let awaits_probe = |action: &GraphAction| {
                 (action.runs(&AgentAction::Promote)
                     && action.base_id().is_some_and(|id| left_promoted.contains(id)))
@@ -121,6 +101,32 @@ impl Controller {
                 self.begin(now, terms, action, load, status, out)
             });
         }
+    }
+
+    /// Returns the actions that must wait although their inputs may be complete. Also skips the
+    /// stops that a failed fencing has made pointless.
+    fn hold_actions(
+        &mut self,
+        now: Now,
+        runner: &mut Runner,
+        out: &mut Vec<Effect>,
+    ) -> BTreeSet<ActionId> {
+        let mut held = self.facts().held_for_remotes(now, runner.graph());
+        held.extend(self.facts().starts_held_for_guests(runner));
+        held.extend(self.facts().held_for_replicas(runner.graph()));
+        held.extend(self.held_for_operators(runner));
+        self.skip_stops_behind_failed_fencings(runner);
+        let open = [ActionState::Waiting, ActionState::InFlight];
+        let delayed = &held | &self.precautionary_fencings(runner, &open);
+        held.extend(premature_stops(runner.graph(), &delayed));
+        held.extend(
+            self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
+        );
+        held.extend(self.facts().held_for_routers(runner.graph()));
+        held.extend(self.facts().held_for_connection_probes(runner.graph()));
+        held.extend(self.facts().held_for_guests(runner));
+        held.extend(self.held_for_unfencings(runner));
+        held
     }
 
     /// Skips the stops of healthy resources whose starts wait for a failed fencing. A later plan
@@ -276,22 +282,7 @@ impl Controller {
         else {
             return StartOutcome::Failed;
         };
-        // Fail starts and promotions if this node controls a partition without being the DC, unless
-        // `no-quorum-policy=ignore` applies. A start must first be recorded in the replicated log,
-        // which only the DC can write.
-        let starts = !key.is_cancellation && key.operation.may_activate();
-        let unrecorded = self.cluster().ignores_missing_quorum();
-        if self.duty() == Duty::Coordinator && starts && !unrecorded {
-            return StartOutcome::Failed;
-        }
-        // The plan may be older than the marks of the unfencings.
-        if starts && self.awaits_unfencing_by_dc(key.node) {
-            return StartOutcome::Failed;
-        }
-        // A ticket may have been lost since the first half of a migration began.
-        if key.is(&AgentAction::MigrateFrom)
-            && self.ticket_losses().stopped.contains(base_id(&resource.id))
-        {
+        if self.is_forbidden(&key, resource) {
             return StartOutcome::Failed;
         }
         // A monitor that waits for its first run is not in the history, so each plan contains it.
@@ -303,22 +294,8 @@ impl Controller {
             monitor.action = Some(terms.refer_to(action));
             return StartOutcome::InFlight;
         }
-        let is_endangered =
-            |node: NodeId| self.facts().could_be_active_on(node, base_id(&resource.id));
-        if starts && resource.class != "stonith" && self.unknown_members().any(is_endangered) {
-            return StartOutcome::NotYet;
-        }
-        // A new connection displaces that of the other partition, which would then fence the remote node.
-        if starts
-            && self.remotes.id(base_id(&resource.id)).is_some()
-            && self.cluster().has_unfenced_rival()
-        {
-            return StartOutcome::NotYet;
-        }
-        // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
-        // Nothing else prevents a start before a returning node has reported its resources.
-        let listens = self.doubts.listens(now.monotonic) && !self.config.options().fencing;
-        if starts && listens && self.not_joined().next().is_some() {
+        let starts = key.may_activate();
+        if starts && self.start_must_wait(now, resource) {
             return StartOutcome::NotYet;
         }
         // While an absent node may still join, the start that follows a stop would wait for it.
@@ -340,6 +317,7 @@ impl Controller {
         if !self.members.get(key.node).is_some_and(MemberState::has_joined) {
             return StartOutcome::Failed;
         }
+        let unrecorded = self.cluster().ignores_missing_quorum();
         // The first half of a migration already activates the resource on its target.
         let is_departure = key.is(&AgentAction::MigrateTo) && !unrecorded;
         if is_departure
@@ -352,6 +330,43 @@ impl Controller {
         let is_held = starts && !unrecorded && !self.cluster().may_start(key.node);
         self.request(now, terms, action, key, is_held, out);
         StartOutcome::InFlight
+    }
+
+    /// Returns `true` if an operation must fail without being sent.
+    fn is_forbidden(&self, key: &OperationKey, resource: &GraphResource) -> bool {
+        // Fail starts and promotions if this node controls a partition without being the DC, unless
+        // `no-quorum-policy=ignore` applies. A start must first be recorded in the replicated log,
+        // which only the DC can write.
+        let starts = key.may_activate();
+        let unrecorded = self.cluster().ignores_missing_quorum();
+        if self.duty() == Duty::Coordinator && starts && !unrecorded {
+            return true;
+        }
+        // The plan may be older than the marks of the unfencings.
+        if starts && self.awaits_unfencing_by_dc(key.node) {
+            return true;
+        }
+        // A ticket may have been lost since the first half of a migration began.
+        key.is(&AgentAction::MigrateFrom)
+            && self.ticket_losses().stopped.contains(base_id(&resource.id))
+    }
+
+    /// Returns `true` while a resource must not become active, because it may be active elsewhere.
+    fn start_must_wait(&self, now: Now, resource: &GraphResource) -> bool {
+        let is_endangered =
+            |node: NodeId| self.facts().could_be_active_on(node, base_id(&resource.id));
+        if resource.class != "stonith" && self.unknown_members().any(is_endangered) {
+            return true;
+        }
+        // A new connection displaces that of the other partition, which would then fence the remote
+        // node.
+        if self.remotes.id(base_id(&resource.id)).is_some() && self.cluster().has_unfenced_rival() {
+            return true;
+        }
+        // If fencing is disabled, delay starts for a while as long as some nodes have not joined.
+        // Nothing else prevents a start before a returning node has reported its resources.
+        let listens = self.doubts.listens(now.monotonic) && !self.config.options().fencing;
+        listens && self.not_joined().next().is_some()
     }
 
     /// Returns `true` for the notification of an instance that was stopped, and for an urgent
@@ -371,6 +386,16 @@ impl Controller {
     pub(super) fn is_busy(&self, node: NodeId, resource: &ResourceId) -> bool {
         self.in_flight.of(node, resource).any(|(key, _)| key.runs_once())
     }
+}
+
+/// Returns the nodes with a probe that waits while `load` allows no further operation.
+fn unprobed_nodes(runner: &Runner, load: &Load) -> BTreeSet<NodeId> {
+    let unsent = runner.actions_in(ActionState::Waiting).take_while(|_| load.is_exhausted());
+    unsent
+        .filter_map(OperationKey::of_action)
+        .filter(OperationKey::is_probe)
+        .map(|key| key.node)
+        .collect()
 }
 
 /// Returns the actions of a stopped transition that wait for each other.

@@ -71,6 +71,11 @@ impl OperationKey {
         self.operation.interval_ms == 0 && !self.is_cancellation
     }
 
+    /// Returns `true` for an operation that may activate its resource, and is not a cancellation.
+    pub(super) fn may_activate(&self) -> bool {
+        !self.is_cancellation && self.operation.may_activate()
+    }
+
     /// Returns `true` for an operation that is neither a check nor a notification.
     pub(super) fn changes_state(&self) -> bool {
         self.runs_once() && self.operation.cancels_recurring()

@@ -490,17 +490,8 @@ impl Controller {
         self.remotes.note_joined(node);
         let was_active =
             self.records.get(node).is_some_and(|one| one.may_run() && one.boot == boot);
-        // A new executor knows no earlier migration, even if another partition has probed there.
-        let is_new = |state| !status::is_reported_by(state, boot, executor);
-        let has_forgotten = records.is_empty()
-            || (self.cluster().history_of(node).is_some()
-                && self.section.state_of(node).is_some_and(is_new));
-        if has_forgotten && self.records.get(node).is_some_and(NodeRecord::may_run) {
-            self.fail_migrations_from(now, node, out);
-        }
-        if has_forgotten && was_active {
-            let (remotes, cluster) = self.remotes_and_cluster();
-            remotes.keep_forgotten_histories(cluster, node);
+        if self.has_forgotten(node, (boot, executor), &records) {
+            self.handle_forgotten_history(now, node, was_active, out);
         }
         self.migrations.note_history(node);
         let name = self.name(node);
@@ -521,12 +512,8 @@ impl Controller {
         }
         self.propose_active(now, node, boot, first, out);
         self.watchdogs.note_response(node);
-        if first && self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
-            // Restore the `shutdown` attribute. It is missing if the node asked to leave while its
-            // previous boot was being fenced, because a fencing clears the node's attributes.
-            self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
-        }
         if first {
+            self.restore_shutdown_attribute(now, node, out);
             let router = self.router(node).map(|router| self.name(router));
             let what = JournalEvent::Joined { node: name.clone(), boot, adopted, router };
             Self::journal(now, what, out);
@@ -550,6 +537,47 @@ impl Controller {
             self.want_plan(now, Urgency::Soon, Reason::Reported(name));
         }
         self.continue_reunion(now, node, out);
+    }
+
+    /// Returns `true` if a node's executor reports no history, or is not the executor that reported
+    /// the known one.
+    fn has_forgotten(
+        &self,
+        node: NodeId,
+        (boot, executor): (BootId, ExecutorId),
+        records: &[OpRecord],
+    ) -> bool {
+        // A new executor knows no earlier migration, even if another partition has probed there.
+        let is_new = |state| !status::is_reported_by(state, boot, executor);
+        records.is_empty()
+            || (self.cluster().history_of(node).is_some()
+                && self.section.state_of(node).is_some_and(is_new))
+    }
+
+    /// Fails the migrations from a node whose executor has lost its history. For a remote node,
+    /// also keeps the former history.
+    fn handle_forgotten_history(
+        &mut self,
+        now: Now,
+        node: NodeId,
+        was_active: bool,
+        out: &mut Vec<Effect>,
+    ) {
+        if self.records.get(node).is_some_and(NodeRecord::may_run) {
+            self.fail_migrations_from(now, node, out);
+        }
+        if was_active {
+            let (remotes, cluster) = self.remotes_and_cluster();
+            remotes.keep_forgotten_histories(cluster, node);
+        }
+    }
+
+    /// Restores the `shutdown` attribute. It is missing if the node asked to leave while its
+    /// previous boot was being fenced, because a fencing clears the node's attributes.
+    fn restore_shutdown_attribute(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
+        if self.members.is_leaving(node) && self.attributes.get(node, SHUTDOWN).is_none() {
+            self.set_attribute(node, SHUTDOWN, Some(now.wall.secs().to_string()), out);
+        }
     }
 
     /// Proposes to the replicated log that resources may run on a node in the given boot (an

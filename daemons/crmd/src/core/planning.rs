@@ -218,18 +218,7 @@ impl Controller {
             self.fail_overlooked_targets(now, &graph, out);
         }
         let Some(asked) = self.planning.take_asked(plan) else { return };
-        self.facts().free_connections(&mut graph);
-        self.order_serial_fencings(&mut graph);
-        self.facts().spare_own_remotes(&mut graph);
-        self.facts().keep_failed_links(&mut graph);
-        self.facts().order_guest_ends(&mut graph);
-        self.facts().probe_connections_first(&mut graph);
-        self.facts().reconnect_replicas_first(&mut graph);
-        self.stop_targets_first(&mut graph);
-        self.facts().drop_needless_probes(&mut graph);
-        self.facts().drop_circular_probes(&mut graph);
-        self.facts().free_from_fencings(&mut graph);
-        self.facts().postpone_stops(&mut graph);
+        self.amend_graph(&mut graph);
         let (document, wall) = (Arc::clone(&asked.document), asked.wall);
         out.push(Effect::SaveInput { plan, severity, document, now: wall });
         self.planning.succeeded(now.monotonic, &asked);
@@ -264,6 +253,22 @@ impl Controller {
             self.advance_transitions(now, out);
             self.want_plan(now, Urgency::Soon, reason);
         }
+    }
+
+    /// Changes the actions and orderings of a new graph by the rules that the scheduler lacks.
+    fn amend_graph(&self, graph: &mut TransitionGraph) {
+        self.facts().free_connections(graph);
+        self.order_serial_fencings(graph);
+        self.facts().spare_own_remotes(graph);
+        self.facts().keep_failed_links(graph);
+        self.facts().order_guest_ends(graph);
+        self.facts().probe_connections_first(graph);
+        self.facts().reconnect_replicas_first(graph);
+        self.stop_targets_first(graph);
+        self.facts().drop_needless_probes(graph);
+        self.facts().drop_circular_probes(graph);
+        self.facts().free_from_fencings(graph);
+        self.facts().postpone_stops(graph);
     }
 
     /// Handles a scheduler failure. No plan is executed until a change or a timer triggers another
