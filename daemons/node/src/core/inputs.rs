@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crmd::core::attributes;
 use crmd::core::interface::Duty;
+use crmd::core::status::StatusUpdate;
 use crmd::core::{self as controller, Now};
 use membership::raft;
 use model::{ExecutorCommand, ExecutorPolicy, ExecutorReport, NodeId, View};
@@ -146,19 +147,7 @@ impl NodeCore {
             }
             PeerMessage::Command(command) => {
                 if matches!(command, ExecutorCommand::Join { .. }) {
-                    // A DC treats a lease as forgotten if no member that has joined knows it.
-                    self.notify_tickets(now, tickets::Event::LeasesWanted(from), out);
-                    self.notify_remotes(now, remotes::Event::LinksWanted(from), out);
-                    if !self.view.quorate {
-                        // The sender must learn of a newer configuration before it can plan.
-                        self.respond_to_ping(from, out);
-                    }
-                    // An earlier version would take the update of a DC for the whole status section.
-                    if self.controller.duty() != Duty::Dc
-                        && let Some(locks) = self.controller.shutdown_locks()
-                    {
-                        self.send(from, PeerMessage::Status(Arc::new(locks)), out);
-                    }
+                    self.prepare_join(now, from, out);
                 }
                 self.handle_executor_command(from, command, out);
             }
@@ -186,15 +175,7 @@ impl NodeCore {
                 self.notify_controller(now, controller::Event::Reconnected { node: from });
             }
             PeerMessage::Status(update) => {
-                let update = Arc::unwrap_or_clone(update);
-                if update.has_only_locks() {
-                    self.notify_controller(
-                        now,
-                        controller::Event::ShutdownLocks { node: from, update },
-                    );
-                } else if self.dc() == Some(from) {
-                    self.notify_controller(now, controller::Event::Status(update));
-                }
+                self.handle_status_update(now, from, Arc::unwrap_or_clone(update))
             }
             PeerMessage::StatusWanted => {
                 self.notify_controller(now, controller::Event::SnapshotWanted { node: from });
@@ -231,6 +212,32 @@ impl NodeCore {
             }
             PeerMessage::Fencer(message) => self.handle_fencer_message(now, from, message),
             PeerMessage::Journal(message) => self.handle_journal_message(from, message, out),
+        }
+    }
+
+    /// Sends the facts that a controller must know before it receives this node's history.
+    fn prepare_join(&mut self, now: Now, from: NodeId, out: &mut Vec<Output>) {
+        // A DC treats a lease as forgotten if no member that has joined knows it.
+        self.notify_tickets(now, tickets::Event::LeasesWanted(from), out);
+        self.notify_remotes(now, remotes::Event::LinksWanted(from), out);
+        if !self.view.quorate {
+            // The sender must learn of a newer configuration before it can plan.
+            self.respond_to_ping(from, out);
+        }
+        // An earlier version would take the update of a DC for the whole status section.
+        if self.controller.duty() != Duty::Dc
+            && let Some(locks) = self.controller.shutdown_locks()
+        {
+            self.send(from, PeerMessage::Status(Arc::new(locks)), out);
+        }
+    }
+
+    /// Accepts shutdown locks from any member, and other status updates only from the DC.
+    fn handle_status_update(&mut self, now: Now, from: NodeId, update: StatusUpdate) {
+        if update.has_only_locks() {
+            self.notify_controller(now, controller::Event::ShutdownLocks { node: from, update });
+        } else if self.dc() == Some(from) {
+            self.notify_controller(now, controller::Event::Status(update));
         }
     }
 

@@ -195,17 +195,7 @@ impl NodeCore {
     /// Handles one input and appends the resulting actions to `out`.
     pub fn handle(&mut self, now: Now, input: Input, out: &mut Vec<Output>) {
         let before = out.len();
-        if self.listening.follows_stall() && !self.awaits_grace_period() {
-            self.listening.forget_stall();
-        }
-        let stall_ms = self.listening.note_input(now.monotonic, self.settings.token_ms);
-        self.sightings.extend_in_service(stall_ms);
-        if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
-            // Give raft a tick before handling the input. This process has stalled, so another node
-            // may have become the leader.
-            self.notify_consensus(now, raft::Event::Tick);
-            self.drain_queue(now, out);
-        }
+        self.recover_from_stall(now, &input, out);
         self.notify_tickets(now, tickets::Event::Update, out);
         match input {
             Input::View(view) => self.handle_view(now, view, out),
@@ -231,18 +221,7 @@ impl NodeCore {
                 self.await_absent_nodes(now, ms);
                 self.notify_fencer(now, stonithd::core::Event::HoldWatchdogs { ms });
             }
-            Input::Nodelist(nodelist) => {
-                self.notify_consensus(
-                    now,
-                    raft::Event::DesiredNodes(nodelist.names.keys().copied().collect()),
-                );
-                self.settings.arbitrators.clone_from(&nodelist.arbitrators);
-                self.publish_arbitrators(now);
-                self.nodelist.replace(nodelist);
-                let names = self.nodelist.resolved(self.store.committed());
-                self.settings.nodelist.clone_from(&names);
-                self.publish_nodelist(now, names);
-            }
+            Input::Nodelist(nodelist) => self.handle_nodelist(now, nodelist),
             Input::ReloadEverywhere => {
                 for node in self.others() {
                     self.send(node, PeerMessage::Reload, out);
@@ -306,31 +285,58 @@ impl NodeCore {
             Input::WatchdogExpected => self.expect_watchdog(now),
             Input::Dlm(input) => self.notify_lockspaces(now, lockspaces::Event::Daemon(input), out),
             Input::Remote(input) => self.notify_remotes(now, remotes::Event::Input(input), out),
-            Input::Tick => {
-                self.notify_consensus(now, raft::Event::Tick);
-                self.notify_controller(now, crmd::core::Event::Tick);
-                self.notify_attributes(now, attributes::Event::Tick);
-                self.notify_fencer(now, stonithd::core::Event::Tick);
-                self.going_alone.tick(now.monotonic, self.deadtime_ms());
-                self.sightings.expire_in_service(now.monotonic);
-                self.record_doubts(now);
-                self.check_storage_access(now);
-                self.check_leader(now, out);
-                self.check_liveness(now, out);
-                self.raise_feature_level(now);
-                self.watch_for_standstill(now, out);
-                if !self.is_leaving() {
-                    let copy = self.kept_attributes.update(
-                        now.monotonic,
-                        &self.attributes,
-                        self.settings.me,
-                    );
-                    out.extend(copy.map(Output::KeepAttributes));
-                }
-            }
+            Input::Tick => self.handle_tick(now, out),
         }
         self.drain_queue(now, out);
         self.record_warnings(now, before, out);
+    }
+
+    /// Accounts for the time in which this process did not run before `input`, if any.
+    fn recover_from_stall(&mut self, now: Now, input: &Input, out: &mut Vec<Output>) {
+        if self.listening.follows_stall() && !self.awaits_grace_period() {
+            self.listening.forget_stall();
+        }
+        let stall_ms = self.listening.note_input(now.monotonic, self.settings.token_ms);
+        self.sightings.extend_in_service(stall_ms);
+        if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
+            // Give raft a tick before handling the input. This process has stalled, so another node
+            // may have become the leader.
+            self.notify_consensus(now, raft::Event::Tick);
+            self.drain_queue(now, out);
+        }
+    }
+
+    fn handle_nodelist(&mut self, now: Now, nodelist: Nodelist) {
+        self.notify_consensus(
+            now,
+            raft::Event::DesiredNodes(nodelist.names.keys().copied().collect()),
+        );
+        self.settings.arbitrators.clone_from(&nodelist.arbitrators);
+        self.publish_arbitrators(now);
+        self.nodelist.replace(nodelist);
+        let names = self.nodelist.resolved(self.store.committed());
+        self.settings.nodelist.clone_from(&names);
+        self.publish_nodelist(now, names);
+    }
+
+    fn handle_tick(&mut self, now: Now, out: &mut Vec<Output>) {
+        self.notify_consensus(now, raft::Event::Tick);
+        self.notify_controller(now, crmd::core::Event::Tick);
+        self.notify_attributes(now, attributes::Event::Tick);
+        self.notify_fencer(now, stonithd::core::Event::Tick);
+        self.going_alone.tick(now.monotonic, self.deadtime_ms());
+        self.sightings.expire_in_service(now.monotonic);
+        self.record_doubts(now);
+        self.check_storage_access(now);
+        self.check_leader(now, out);
+        self.check_liveness(now, out);
+        self.raise_feature_level(now);
+        self.watch_for_standstill(now, out);
+        if !self.is_leaving() {
+            let copy =
+                self.kept_attributes.update(now.monotonic, &self.attributes, self.settings.me);
+            out.extend(copy.map(Output::KeepAttributes));
+        }
     }
 
     /// Processes queued effects until none remain, then updates this node's role and responds to

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::{mpsc, watch};
 use tokio_stream::{Stream, StreamExt as _};
-use tonic::transport::{Endpoint, Server};
+use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, Status, Streaming};
 
 use model::{Incarnation, NodeId};
@@ -418,8 +418,8 @@ impl Link {
         }
     }
 
-    /// Connects once and sends messages until the connection breaks.
-    async fn run_connection(&mut self, address: SocketAddr) {
+    /// Opens a channel to the peer at `address`. Logs the reason if that fails.
+    async fn dial(&self, address: SocketAddr) -> Option<Channel> {
         let endpoint = Endpoint::from_shared(format!("https://{address}"))
             .and_then(|endpoint| endpoint.tls_config(self.trust.client(self.peer)));
         let endpoint = match endpoint {
@@ -431,14 +431,20 @@ impl Link {
                 .keep_alive_while_idle(true),
             Err(error) => {
                 tracing::error!("cannot connect to {address}: {error}");
-                return;
+                return None;
             }
         };
         let dialled = tokio::time::timeout(DIAL_TIMEOUT * 2, endpoint.connect()).await;
         let Ok(Ok(channel)) = dialled else {
             tracing::debug!(peer = %self.peer, %address, "no answer");
-            return;
+            return None;
         };
+        Some(channel)
+    }
+
+    /// Connects once and sends messages until the connection breaks.
+    async fn run_connection(&mut self, address: SocketAddr) {
+        let Some(channel) = self.dial(address).await else { return };
         let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
         // Discard the messages queued for the previous connection, before the event loop resends
         // the lost ones.
@@ -470,7 +476,7 @@ impl Link {
                         }
                     }
                     None => {
-                    // Close the stream. The peer responds once it has read all messages.
+                        // Close the stream. The peer responds once it has read all messages.
                         drop(forward);
                         if tokio::time::timeout(SHUTDOWN_TIMEOUT, &mut call).await.is_err() {
                             call.abort();
