@@ -236,11 +236,10 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
     if !settings.survives_with_quorum {
         guard.require_disks();
     }
-    let ready = || exec::notify::ready("watches its disks and its cluster");
     if resumed.is_some() {
         // After a restart, report readiness at once. The node daemon may be restarting too and
         // starts only when sbd is ready, while sbd needs its quorum reports.
-        ready();
+        notify_ready();
     }
     let start_timeout = settings.start_timeout.max(START_TIMEOUT_MIN);
     let mut start_deadline = resumed.is_none().then(|| now() + u64::from(start_timeout) * 1_000);
@@ -278,11 +277,8 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                         // timeout may have changed across the restart.
                         record_relied_on(settings, paths, true, watchdog.as_ref());
                     }
-                    let disks = settings.disks.clone();
-                    let safe = move || safe_delay(&disks, seconds);
-                    if resumed.is_none() && notify_after_delay(settings.delay, safe, ready).is_err()
-                    {
-                        ready();
+                    if resumed.is_none() {
+                        notify_ready_after_delay(settings, seconds);
                     }
                 }
                 Effect::Feed => {
@@ -295,17 +291,7 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                 Effect::Rely(relies) => {
                     record_relied_on(settings, paths, relies, watchdog.as_ref());
                 }
-                Effect::End { ending, flush, why } => {
-                    tracing::error!("self-fencing this host now: {why}");
-                    loop {
-                        let error = end_host(ending, flush);
-                        tracing::error!(
-                            "self-fencing failed and this host is still running, trying again: \
-                             {error}"
-                        );
-                        pause(RETRY);
-                    }
-                }
+                Effect::End { ending, flush, why } => self_fence(ending, flush, &why),
                 Effect::Stop { why } => {
                     tracing::info!("sbd stops: {why}");
                     exec::notify::stopping(&why);
@@ -314,6 +300,31 @@ fn guard(settings: &Settings, paths: &Paths, inputs: &Receiver<Event>) -> Result
                 Effect::Warn(text) => tracing::warn!("{text}"),
             }
         }
+    }
+}
+
+fn notify_ready() {
+    exec::notify::ready("watches its disks and its cluster");
+}
+
+/// Reports readiness after the configured start delay, or at once if no thread can wait for it.
+fn notify_ready_after_delay(settings: &Settings, watchdog_seconds: u32) {
+    let disks = settings.disks.clone();
+    let safe = move || safe_delay(&disks, watchdog_seconds);
+    if notify_after_delay(settings.delay, safe, notify_ready).is_err() {
+        notify_ready();
+    }
+}
+
+/// Ends this host, and tries again for as long as it runs.
+fn self_fence(ending: Ending, flush: bool, why: &str) -> ! {
+    tracing::error!("self-fencing this host now: {why}");
+    loop {
+        let error = end_host(ending, flush);
+        tracing::error!(
+            "self-fencing failed and this host is still running, trying again: {error}"
+        );
+        pause(RETRY);
     }
 }
 
