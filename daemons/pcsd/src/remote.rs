@@ -238,29 +238,7 @@ impl Remote {
             Request::Auth => Ok(self.issue_token(source, form).await.body),
             Request::CheckAuth => Ok(r#"{"success":true}"#.to_owned()),
             Request::CheckHost => json(&self.host_state().await?),
-            Request::HostFacts => {
-                let (paths, agents) = (self.paths.clone(), form.get("agents").to_owned());
-                let facts = blocking(move || host_facts::collect(&paths, &agents)).await?;
-                let mut operations =
-                    executor::repetitions(&self.paths, "").await.unwrap_or_default();
-                operations.retain(|one| one.longest_ms.saturating_mul(2) > one.timeout_ms);
-                if let Some(restriction) = &admitted.restriction {
-                    restriction.retain_visible(&mut operations, |one| &one.resource);
-                }
-                let storage = match form.get("storage") {
-                    "" => None,
-                    _ => Some(blocking(crate::storage_facts::collect).await?),
-                };
-                // A user whom access lists restrict may not make this host connect anywhere.
-                let unreachable = match admitted.restriction {
-                    None => host_facts::unreachable(form.get("remote_nodes")).await,
-                    Some(_) => facts.unreachable,
-                };
-                let units = crate::unit_facts::collect(&self.services, form.get("agents")).await;
-                let selinux_domains = crate::selinux_facts::collect(&self.paths).await;
-                let facts = HostFacts { storage, unreachable, units, selinux_domains, ..facts };
-                json(&HostFacts { slow_operations: operations, ..facts })
-            }
+            Request::HostFacts => self.host_facts(admitted, form).await,
             Request::Repetitions => {
                 let mut all = executor::repetitions(&self.paths, form.get("resource")).await?;
                 if let Some(restriction) = &admitted.restriction {
@@ -362,6 +340,29 @@ impl Remote {
             Request::ChangeTokens => self.change_tokens(source, form).await,
             Request::SetPassword => self.set_password(source, form).await,
         }
+    }
+
+    async fn host_facts(&self, admitted: &Admitted, form: &Form) -> Handled {
+        let (paths, agents) = (self.paths.clone(), form.get("agents").to_owned());
+        let facts = blocking(move || host_facts::collect(&paths, &agents)).await?;
+        let mut operations = executor::repetitions(&self.paths, "").await.unwrap_or_default();
+        operations.retain(|one| one.longest_ms.saturating_mul(2) > one.timeout_ms);
+        if let Some(restriction) = &admitted.restriction {
+            restriction.retain_visible(&mut operations, |one| &one.resource);
+        }
+        let storage = match form.get("storage") {
+            "" => None,
+            _ => Some(blocking(crate::storage_facts::collect).await?),
+        };
+        // A user whom access lists restrict may not make this host connect anywhere.
+        let unreachable = match admitted.restriction {
+            None => host_facts::unreachable(form.get("remote_nodes")).await,
+            Some(_) => facts.unreachable,
+        };
+        let units = crate::unit_facts::collect(&self.services, form.get("agents")).await;
+        let selinux_domains = crate::selinux_facts::collect(&self.paths).await;
+        let facts = HostFacts { storage, unreachable, units, selinux_domains, ..facts };
+        json(&HostFacts { slow_operations: operations, ..facts })
     }
 
     /// Runs a blocking handler that changes files.
