@@ -167,18 +167,7 @@ pub fn start(setup: &Setup) -> Log {
     let mut warnings = Vec::from_iter(warning);
 
     let journal = system::journal_reads_stderr(variable(JOURNAL_VARIABLE).as_deref());
-    let is_log = |file: &PathBuf| file::is_stderr(file);
-    let mut main = Route::default();
-    // Decide whether to copy lines to stderr. This is done before the log file is opened, so that
-    // file may not exist yet, and stderr may not be a file.
-    let echoes = setup.to_stderr && !journal && !setup.file.as_ref().is_some_and(is_log);
-    if let Some(path) = &setup.file {
-        let file = file::LogFile::new(path.clone(), setup.file_options);
-        main.add(Some(path), "log", file, &mut warnings);
-    }
-    if echoes {
-        main.add(None, "log to stderr", system::Stderr, &mut warnings);
-    }
+    let main = main_route(setup, journal, &mut warnings);
     let time = LocalTime(crate::zone::local_zone());
     let daemon = setup.name.trim_start_matches("systole-");
     let main = tracing_subscriber::fmt::layer()
@@ -187,15 +176,7 @@ pub fn start(setup: &Setup) -> Log {
         .with_writer(main)
         .with_filter(filter_fn(|line| line.target() != SYSTEM_ONLY));
 
-    let mut system = Route::default();
-    if journal {
-        system.add(None, "log to journal", system::Journal, &mut warnings);
-    } else if setup.to_system.is_some() && setup.syslog.exists() {
-        match system::Syslog::new(setup.syslog.clone(), setup.name) {
-            Ok(syslog) => system.add(None, "log to syslog", syslog, &mut warnings),
-            Err(error) => warnings.push(format!("cannot open a socket for syslog: {error}")),
-        }
-    }
+    let system = system_route(setup, journal, &mut warnings);
     let level = setup.to_system.map_or(LevelFilter::OFF, LevelFilter::from_level);
     let with_membership = setup.membership.to_system;
     let wanted = move |line: &Metadata<'_>| {
@@ -209,12 +190,7 @@ pub fn start(setup: &Setup) -> Log {
         .with_writer(system)
         .with_filter(filter_fn(wanted));
 
-    let mut apart = Route::default();
-    let file = setup.membership.file.as_ref().filter(|file| Some(*file) != setup.file.as_ref());
-    if let Some(path) = file {
-        let file = file::LogFile::new(path.clone(), setup.file_options);
-        apart.add(Some(path), "membership log", file, &mut warnings);
-    }
+    let apart = membership_route(setup, &mut warnings);
     let apart =
         tracing_subscriber::fmt::layer().with_ansi(false).with_target(false).with_writer(apart);
     let apart = if setup.membership.timestamps {
@@ -238,6 +214,48 @@ pub fn start(setup: &Setup) -> Log {
         tracing::warn!("{warning}");
     }
     Log { flush_timeout: FLUSH_TIMEOUT }
+}
+
+/// Opens the log file and stderr. `journal` is `true` if the journal reads stderr.
+fn main_route(setup: &Setup, journal: bool, warnings: &mut Vec<String>) -> Route {
+    let is_log = |file: &PathBuf| file::is_stderr(file);
+    let mut main = Route::default();
+    // Decide whether to copy lines to stderr. This is done before the log file is opened, so that
+    // file may not exist yet, and stderr may not be a file.
+    let echoes = setup.to_stderr && !journal && !setup.file.as_ref().is_some_and(is_log);
+    if let Some(path) = &setup.file {
+        let file = file::LogFile::new(path.clone(), setup.file_options);
+        main.add(Some(path), "log", file, warnings);
+    }
+    if echoes {
+        main.add(None, "log to stderr", system::Stderr, warnings);
+    }
+    main
+}
+
+/// Opens the journal if it reads stderr, and otherwise syslog.
+fn system_route(setup: &Setup, journal: bool, warnings: &mut Vec<String>) -> Route {
+    let mut system = Route::default();
+    if journal {
+        system.add(None, "log to journal", system::Journal, warnings);
+    } else if setup.to_system.is_some() && setup.syslog.exists() {
+        match system::Syslog::new(setup.syslog.clone(), setup.name) {
+            Ok(syslog) => system.add(None, "log to syslog", syslog, warnings),
+            Err(error) => warnings.push(format!("cannot open a socket for syslog: {error}")),
+        }
+    }
+    system
+}
+
+/// Opens the separate file for the lines about membership, if there is one.
+fn membership_route(setup: &Setup, warnings: &mut Vec<String>) -> Route {
+    let mut apart = Route::default();
+    let file = setup.membership.file.as_ref().filter(|file| Some(*file) != setup.file.as_ref());
+    if let Some(path) = file {
+        let file = file::LogFile::new(path.clone(), setup.file_options);
+        apart.add(Some(path), "membership log", file, warnings);
+    }
+    apart
 }
 
 fn is_of_membership(line: &Metadata<'_>) -> bool {
