@@ -192,12 +192,7 @@ pub(super) fn read(
         found.error(line, "section 'device' lacks 'model: net'");
     }
     let net = found.check("net", below("net"), NET);
-    let host = net.0.get("host").map(|host| host.value.clone()).unwrap_or_default();
-    if host.is_empty() {
-        found.error(line, "section 'device' lacks 'net { host: ADDRESS }'");
-    } else if host.contains(char::is_whitespace) {
-        found.error(net.line("host"), format!("host '{host}' is not an address or a host name"));
-    }
+    let host = read_host(&net, line, &mut found);
     if document
         .section("totem")
         .and_then(|totem| totem.get("cluster_name"))
@@ -247,6 +242,16 @@ pub(super) fn read(
         Problem::warning(error.line, format!("the quorum device cannot vote: {}", error.text))
     }));
     Some(settings)
+}
+
+fn read_host(net: &Values<'_>, line: u32, found: &mut Findings) -> String {
+    let host = net.0.get("host").map(|host| host.value.clone()).unwrap_or_default();
+    if host.is_empty() {
+        found.error(line, "section 'device' lacks 'net { host: ADDRESS }'");
+    } else if host.contains(char::is_whitespace) {
+        found.error(net.line("host"), format!("host '{host}' is not an address or a host name"));
+    }
+    host
 }
 
 fn read_votes(

@@ -355,37 +355,8 @@ fn read_totem(document: &Document, problems: &mut Vec<Problem>) -> TotemSettings
         Some("udp") => Transport::Udp,
         _ => Transport::Knet,
     };
-    // Treat `token: 0` as unset, as corosync does.
-    let token_ms = number(totem, "token").filter(|ms| *ms != 0);
-    let token_line = totem.and_then(|totem| totem.setting("token")).map(|token| token.line);
-    if let Some(token @ ShortToken::Unusable(_)) = token_ms.and_then(ShortToken::of) {
-        let remedy = ShortToken::remedy();
-        let text =
-            format!("{token}. The node daemon uses {TOKEN_MS_SAFE} ms instead; run '{remedy}'");
-        problems.push(Problem::warning(token_line, text));
-    }
-    let mut interfaces = BTreeMap::new();
-    for section in totem.into_iter().flat_map(|totem| totem.sections("interface")) {
-        let link: u8 = number(Some(section), "linknumber")
-            .or_else(|| number(Some(section), "ringnumber"))
-            .unwrap_or(0);
-        let interface = Interface {
-            port: number(Some(section), "mcastport"),
-            priority: number(Some(section), "knet_link_priority").unwrap_or(1),
-            bind_net: word(Some(section), "bindnetaddr"),
-            line: section.line,
-        };
-        if let Some(first) = interfaces.insert(link, interface) {
-            problems.push(Problem::error(
-                section.line,
-                format!(
-                    "link {link} has a second interface section (the first is at line {}); give \
-                     each its own linknumber",
-                    first.line
-                ),
-            ));
-        }
-    }
+    let token_ms = read_token(totem, problems);
+    let interfaces = read_interfaces(totem, problems);
     TotemSettings {
         cluster_name: word(totem, "cluster_name"),
         cluster_uuid: word(totem, "cluster_uuid"),
@@ -412,6 +383,48 @@ fn read_totem(document: &Document, problems: &mut Vec<Problem>) -> TotemSettings
         key: word(totem, "key").filter(|key| !key.is_empty()),
         interfaces,
     }
+}
+
+fn read_token(totem: Option<&Section>, problems: &mut Vec<Problem>) -> Option<u64> {
+    // Treat `token: 0` as unset, as corosync does.
+    let token_ms = number(totem, "token").filter(|ms| *ms != 0);
+    let token_line = totem.and_then(|totem| totem.setting("token")).map(|token| token.line);
+    if let Some(token @ ShortToken::Unusable(_)) = token_ms.and_then(ShortToken::of) {
+        let remedy = ShortToken::remedy();
+        let text =
+            format!("{token}. The node daemon uses {TOKEN_MS_SAFE} ms instead; run '{remedy}'");
+        problems.push(Problem::warning(token_line, text));
+    }
+    token_ms
+}
+
+fn read_interfaces(
+    totem: Option<&Section>,
+    problems: &mut Vec<Problem>,
+) -> BTreeMap<u8, Interface> {
+    let mut interfaces = BTreeMap::new();
+    for section in totem.into_iter().flat_map(|totem| totem.sections("interface")) {
+        let link: u8 = number(Some(section), "linknumber")
+            .or_else(|| number(Some(section), "ringnumber"))
+            .unwrap_or(0);
+        let interface = Interface {
+            port: number(Some(section), "mcastport"),
+            priority: number(Some(section), "knet_link_priority").unwrap_or(1),
+            bind_net: word(Some(section), "bindnetaddr"),
+            line: section.line,
+        };
+        if let Some(first) = interfaces.insert(link, interface) {
+            problems.push(Problem::error(
+                section.line,
+                format!(
+                    "link {link} has a second interface section (the first is at line {}); give \
+                     each its own linknumber",
+                    first.line
+                ),
+            ));
+        }
+    }
+    interfaces
 }
 
 fn read_nodes(
@@ -610,26 +623,7 @@ fn read_quorum(
             "last_man_standing needs one vote for each node; remove quorum_votes",
         ));
     }
-    let tie_breaker = match choice(quorum, "auto_tie_breaker_node").as_deref() {
-        None | Some("lowest") => TieBreaker::Lowest,
-        Some("highest") => TieBreaker::Highest,
-        Some(list) => {
-            let mut ids = Vec::new();
-            for id in list.split_whitespace() {
-                match id.parse().map(NodeId) {
-                    Ok(id) if nodes.contains_key(&id) => ids.push(id),
-                    Ok(_) | Err(_) => problems.push(Problem::error(
-                        line("auto_tie_breaker_node"),
-                        format!(
-                            "'{id}' in auto_tie_breaker_node is not a node; use lowest, highest or \
-                             node IDs"
-                        ),
-                    )),
-                }
-            }
-            TieBreaker::Listed(ids)
-        }
-    };
+    let tie_breaker = read_tie_breaker(quorum, nodes, problems);
     QuorumSettings {
         expected_votes: expected,
         two_node,
@@ -642,6 +636,34 @@ fn read_quorum(
         auto_tie_breaker: is_on(quorum, "auto_tie_breaker").then_some(tie_breaker),
         allow_downscale: is_on(quorum, "allow_downscale"),
         device: device::read(document, nodes, problems),
+    }
+}
+
+fn read_tie_breaker(
+    quorum: Option<&Section>,
+    nodes: &BTreeMap<NodeId, NodeEntry>,
+    problems: &mut Vec<Problem>,
+) -> TieBreaker {
+    let line = quorum.and_then(|q| q.setting("auto_tie_breaker_node")).map(|setting| setting.line);
+    match choice(quorum, "auto_tie_breaker_node").as_deref() {
+        None | Some("lowest") => TieBreaker::Lowest,
+        Some("highest") => TieBreaker::Highest,
+        Some(list) => {
+            let mut ids = Vec::new();
+            for id in list.split_whitespace() {
+                match id.parse().map(NodeId) {
+                    Ok(id) if nodes.contains_key(&id) => ids.push(id),
+                    Ok(_) | Err(_) => problems.push(Problem::error(
+                        line,
+                        format!(
+                            "'{id}' in auto_tie_breaker_node is not a node; use lowest, highest or \
+                             node IDs"
+                        ),
+                    )),
+                }
+            }
+            TieBreaker::Listed(ids)
+        }
     }
 }
 
