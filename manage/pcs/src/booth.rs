@@ -171,44 +171,8 @@ impl Config {
             let message = BoothMessage::TicketNameInvalid { name: name.clone() };
             reports.push(Report::error(message.into()));
         }
-        let names = |wanted: &dyn Fn(&str) -> bool| -> Vec<String> {
-            let mut names: Vec<String> =
-                options.iter().map(|(n, _)| n.clone()).filter(|n| wanted(n)).collect();
-            names.sort();
-            names
-        };
-        let known = |name: &str| TICKET_OPTIONS.contains(&name) || GLOBAL_OPTIONS.contains(&name);
-        let unknown = names(&|name| !known(name));
-        if !unknown.is_empty() {
-            let message = BoothMessage::TicketOptionsInvalid { names: unknown };
-            reports.push(Report::forceable(message.into(), force));
-        }
-        let global = names(&|name| GLOBAL_OPTIONS.contains(&name));
-        if !global.is_empty() {
-            let message = BoothMessage::TicketOptionsInvalid { names: global };
-            reports.push(Report::error(message.into()));
-        }
-        for (option, _) in options.iter().filter(|(_, value)| value.is_empty()) {
-            let message = BoothMessage::TicketOptionEmpty { name: option.clone() };
-            reports.push(Report::error(message.into()));
-        }
-        for (option, value) in options {
-            let modes = ["manual", "automatic"];
-            let expected = match option.as_str() {
-                _ if value.contains(char::is_control) => "one line of text",
-                _ if syntax::read_value(value).is_none() => "text with matching quotes",
-                _ if value.len() > VALUE_MAX => "at most 64 bytes, which is booth's limit",
-                // booth takes any other word for `automatic`.
-                "mode" if !modes.iter().any(|mode| mode.eq_ignore_ascii_case(value)) => {
-                    "'manual' or 'automatic'"
-                }
-                _ => continue,
-            };
-            let (name, value) = (option.clone(), value.escape_debug().to_string());
-            reports.push(Report::error(
-                BoothMessage::TicketValueInvalid { name, value, expected }.into(),
-            ));
-        }
+        check_ticket_option_names(options, force, reports);
+        check_ticket_option_values(options, reports);
         checked(reports)?;
         let read = |value: &str| syntax::read_value(value).unwrap_or_default().to_owned();
         let mut options: Pairs =
@@ -253,6 +217,51 @@ impl Config {
             reports.push(Report::error(message.into()));
         }
         checked(reports)
+    }
+}
+
+/// Reports the options of a ticket that are unknown or belong to the global section.
+fn check_ticket_option_names(options: &Pairs, force: bool, reports: &mut Vec<Report>) {
+    let names = |wanted: &dyn Fn(&str) -> bool| -> Vec<String> {
+        let mut names: Vec<String> =
+            options.iter().map(|(n, _)| n.clone()).filter(|n| wanted(n)).collect();
+        names.sort();
+        names
+    };
+    let known = |name: &str| TICKET_OPTIONS.contains(&name) || GLOBAL_OPTIONS.contains(&name);
+    let unknown = names(&|name| !known(name));
+    if !unknown.is_empty() {
+        let message = BoothMessage::TicketOptionsInvalid { names: unknown };
+        reports.push(Report::forceable(message.into(), force));
+    }
+    let global = names(&|name| GLOBAL_OPTIONS.contains(&name));
+    if !global.is_empty() {
+        let message = BoothMessage::TicketOptionsInvalid { names: global };
+        reports.push(Report::error(message.into()));
+    }
+}
+
+/// Reports the options of a ticket whose values are empty or invalid.
+fn check_ticket_option_values(options: &Pairs, reports: &mut Vec<Report>) {
+    for (option, _) in options.iter().filter(|(_, value)| value.is_empty()) {
+        let message = BoothMessage::TicketOptionEmpty { name: option.clone() };
+        reports.push(Report::error(message.into()));
+    }
+    for (option, value) in options {
+        let modes = ["manual", "automatic"];
+        let expected = match option.as_str() {
+            _ if value.contains(char::is_control) => "one line of text",
+            _ if syntax::read_value(value).is_none() => "text with matching quotes",
+            _ if value.len() > VALUE_MAX => "at most 64 bytes, which is booth's limit",
+            // booth takes any other word for `automatic`.
+            "mode" if !modes.iter().any(|mode| mode.eq_ignore_ascii_case(value)) => {
+                "'manual' or 'automatic'"
+            }
+            _ => continue,
+        };
+        let (name, value) = (option.clone(), value.escape_debug().to_string());
+        reports
+            .push(Report::error(BoothMessage::TicketValueInvalid { name, value, expected }.into()));
     }
 }
 
