@@ -1,5 +1,6 @@
 //! `crm_master`, `crm_standby` and `crm_failcount`: specialized front ends for node attributes.
 
+use cib::Element;
 use model::ExitCode;
 use wire::tools::action::{Kind, Target};
 
@@ -261,28 +262,13 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
     if command != "query" {
         if !source.is_live() {
             let document = source.query().map_err(|error| fail(&error))?;
-            if super::attribute_selector::node_id(&document, &node).is_none() {
-                return Err(not_found("Node", &node));
-            }
-            if find(&document, resource).is_none() {
-                return Err(not_found("Resource", resource));
-            }
-            let text =
-                format!("Dry run: skipping clean-up of {resource} on {node} due to CIB_file\n");
-            return Ok(ToolOutput::text(text));
+            return skip_clean_up(&document, resource, &node);
         }
         return clear_failures(resource, &node, operation, interval);
     }
     let document = source.query().map_err(|error| fail(&error))?;
-    let counts: Vec<_> = status::failures::fail_counts(&document)
-        .into_iter()
-        .filter(|count| count.node == node && count.resource == resource)
-        .filter(|count| operation.is_none_or(|name| count.operation == name))
-        .filter(|count| operation.is_none() || count.interval_ms == interval.unwrap_or(0))
-        .collect();
-    let total: Option<u64> = counts.iter().map(|count| count.count).sum();
-    let total = total.and_then(|count| i64::try_from(count).ok());
-    let total = total.map_or(model::Score::INFINITY, model::Score::new);
+    let only = operation.map(|name| (name, interval.unwrap_or(0)));
+    let total = total_fail_count(&document, resource, &node, only);
     // As in Pacemaker, the query of an unknown node succeeds with an empty value.
     let total = if super::attribute_selector::node_id(&document, &node).is_some() {
         total.to_string()
@@ -298,6 +284,38 @@ fn failcount(arguments: &[String]) -> Result<ToolOutput, ToolOutput> {
         format!("scope=status  name=fail-count-{resource}{which} value={total}\n")
     };
     Ok(ToolOutput { out, err: warnings, code: None })
+}
+
+/// Checks the arguments of a clean-up on a CIB file, which has no cluster to perform it.
+fn skip_clean_up(document: &Element, resource: &str, node: &str) -> Result<ToolOutput, ToolOutput> {
+    if super::attribute_selector::node_id(document, node).is_none() {
+        return Err(not_found("Node", node));
+    }
+    if find(document, resource).is_none() {
+        return Err(not_found("Resource", resource));
+    }
+    let text = format!("Dry run: skipping clean-up of {resource} on {node} due to CIB_file\n");
+    Ok(ToolOutput::text(text))
+}
+
+/// Sums a resource's fail counts on a node: those of one operation with its interval in
+/// milliseconds, or all of them.
+fn total_fail_count(
+    document: &Element,
+    resource: &str,
+    node: &str,
+    operation: Option<(&str, u64)>,
+) -> model::Score {
+    let counts: Vec<_> = status::failures::fail_counts(document)
+        .into_iter()
+        .filter(|count| count.node == node && count.resource == resource)
+        .filter(|count| {
+            operation.is_none_or(|(name, ms)| count.operation == name && count.interval_ms == ms)
+        })
+        .collect();
+    let total: Option<u64> = counts.iter().map(|count| count.count).sum();
+    let total = total.and_then(|count| i64::try_from(count).ok());
+    total.map_or(model::Score::INFINITY, model::Score::new)
 }
 
 fn not_found(kind: &str, name: &str) -> ToolOutput {

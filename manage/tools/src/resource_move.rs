@@ -80,6 +80,13 @@ struct ResourceState {
     promoted_on: Vec<String>,
 }
 
+impl ResourceState {
+    /// Returns the nodes on which the resource has the role that the command is about.
+    fn current_nodes(&self) -> &[String] {
+        if self.promoted { &self.promoted_on } else { &self.active }
+    }
+}
+
 fn resource_state(call: &mut Invocation) -> Result<ResourceState, ToolOutput> {
     let resource = call.resource()?.to_owned();
     let document = call.document()?;
@@ -205,34 +212,8 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
         output.text =
             format!("Ignoring --promoted option: {} is not promotable\n", resource_state.resource);
     }
-    if pengine::arbitrators(&resource_state.document).any(|name| name == node) {
-        return Err(fail(
-            ExitCode::InvalidParam,
-            format!(
-                "Node '{node}' is an arbitrator, which never runs resources\nError performing \
-                 operation: {}",
-                ExitCode::InvalidParam
-            ),
-        ));
-    }
-    if resource_state.is_multiply_active {
-        let (resource, nodes) = (&resource_state.resource, resource_state.active.join(", "));
-        let text = format!("Resource '{resource}' not moved: it is active on {nodes} at once");
-        return Err(operation_failed(ExitCode::Multiple, &text));
-    }
     let force = call.options.has("force");
-    let here =
-        if resource_state.promoted { &resource_state.promoted_on } else { &resource_state.active };
-    if !force && here.as_slice() == [node.as_str()] {
-        return Err(fail(
-            ExitCode::Exists,
-            format!(
-                "Error performing operation: Requested item already exists ('{}' is on {node} \
-                 already; use --force to create the constraint anyway)",
-                resource_state.resource
-            ),
-        ));
-    }
+    check_move(&resource_state, &node, force)?;
     let until = until(call)?;
     let mut spec = ConstraintSpec {
         resource: &resource_state.resource,
@@ -252,7 +233,7 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
             .extend(until.iter().map(|at| format!("Migration will take effect until: {at}\n")));
     }
     // With `--force`, also ban the resource from its current node.
-    if let [from] = here.as_slice()
+    if let [from] = resource_state.current_nodes()
         && force
         && *from != node
     {
@@ -264,6 +245,36 @@ pub(super) fn prefer(call: &mut Invocation) -> Result<CommandOutput, ToolOutput>
         put(call, xml)?;
     }
     Ok(output)
+}
+
+/// Refuses a move to `node` that is impossible, or that is needless and not forced.
+fn check_move(resource_state: &ResourceState, node: &str, force: bool) -> Result<(), ToolOutput> {
+    if pengine::arbitrators(&resource_state.document).any(|name| name == node) {
+        return Err(fail(
+            ExitCode::InvalidParam,
+            format!(
+                "Node '{node}' is an arbitrator, which never runs resources\nError performing \
+                 operation: {}",
+                ExitCode::InvalidParam
+            ),
+        ));
+    }
+    if resource_state.is_multiply_active {
+        let (resource, nodes) = (&resource_state.resource, resource_state.active.join(", "));
+        let text = format!("Resource '{resource}' not moved: it is active on {nodes} at once");
+        return Err(operation_failed(ExitCode::Multiple, &text));
+    }
+    if !force && resource_state.current_nodes() == [node] {
+        return Err(fail(
+            ExitCode::Exists,
+            format!(
+                "Error performing operation: Requested item already exists ('{}' is on {node} \
+                 already; use --force to create the constraint anyway)",
+                resource_state.resource
+            ),
+        ));
+    }
+    Ok(())
 }
 
 /// Returns the ids of a resource's `cli-prefer` and `cli-ban` constraints, for one node or for all.
