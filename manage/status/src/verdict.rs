@@ -393,17 +393,29 @@ fn without_quorum(
     if present.is_empty() || absent.is_empty() {
         return None;
     }
-    let (id, state) = (&subject.resource, state(subject));
-    let (here, away) = (joined(&present), joined(&absent));
+    if source == StateSource::Hypothetical {
+        let (id, state) = (&subject.resource, state(subject));
+        let (here, away) = (joined(&present), joined(&absent));
+        let has = if present.len() == 1 { "has" } else { "have" };
+        let text = format!("{id} {state}: {here} {has} no quorum without {away}");
+        let absent = absent.iter().map(|name| (*name).to_owned()).collect();
+        return Some(Verdict::new(RootCause::NoQuorum { absent }, text));
+    }
+    Some(by_absent_nodes(subject, cib, &present, &absent))
+}
+
+/// Explains a lack of quorum by the reason for which each node is absent, with a remedy for each.
+fn by_absent_nodes(
+    subject: &Explanation,
+    cib: &IndexedCib<'_>,
+    present: &[&str],
+    absent: &[&str],
+) -> Verdict {
+    let (id, state, here) = (&subject.resource, state(subject), joined(present));
     let owned = || absent.iter().map(|name| (*name).to_owned()).collect();
     let start = |nodes: &[&str]| {
         Remedy::run("Start the cluster there", [&["pcs", "cluster", "start"], nodes].concat())
     };
-    if source == StateSource::Hypothetical {
-        let has = if present.len() == 1 { "has" } else { "have" };
-        let text = format!("{id} {state}: {here} {has} no quorum without {away}");
-        return Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text));
-    }
     let is_arbitrator = |name: &str| {
         cib.node_states().any(|(node, state)| node == name && pengine::is_arbitrator(state))
     };
@@ -417,10 +429,9 @@ fn without_quorum(
         format!("{} {} {verb}", joined(nodes), if nodes.len() == 1 { "was" } else { "were" })
     };
     if lost.is_empty() && fenced.is_empty() && arbitrators.is_empty() {
-        let text =
-            format!("{id} {state}: there is no quorum, because {}", were(&absent, "stopped"));
+        let text = format!("{id} {state}: there is no quorum, because {}", were(absent, "stopped"));
         let verdict = Verdict::new(RootCause::NodesStopped { nodes: owned() }, text);
-        return Some(verdict.with_remedies([start(&stopped)]));
+        return verdict.with_remedies([start(&stopped)]);
     }
     let (mut parts, mut remedies) = (Vec::new(), Vec::new());
     if !stopped.is_empty() {
@@ -442,7 +453,7 @@ fn without_quorum(
             .push(Remedy::manual("If no other node responds, start them or repair the network"));
     }
     let text = format!("{id} does not run on {here} without a quorum; {}", parts.join("; "));
-    Some(Verdict::new(RootCause::NoQuorum { absent: owned() }, text).with_remedies(remedies))
+    Verdict::new(RootCause::NoQuorum { absent: owned() }, text).with_remedies(remedies)
 }
 
 fn is_away(account: &NodeScoreBreakdown) -> bool {
