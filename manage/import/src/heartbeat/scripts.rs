@@ -147,13 +147,7 @@ fn create_resource(
     let first = resource.argument(0);
     let script = script(resource, plan);
     plan.at(place);
-    let count = known_scripts().find(|(name, _)| *name == script).map(|(_, count)| count);
-    if let Some(count) =
-        count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
-    {
-        let text = format!("'{script}' has too many arguments; the import supports {count}");
-        plan.not_understood(place, text);
-    }
+    check_argument_count(&script, resource, plan);
     if first.is_some() && create_with_agent(&script, resource, group, plan) {
         return None;
     }
@@ -173,29 +167,10 @@ fn create_resource(
             crate::balancer::copy_connections(resource.argument(1), None, plan);
         }
         "SendArp" => plan.skipped(place, "addresses are announced automatically"),
-        "MailTo" => {
-            let all = first.unwrap_or_default().split([',', ' ']).filter(|to| !to.is_empty());
-            context.mail.to.extend(all.map(str::to_owned));
-            if let Some(subject) = resource.argument(1) {
-                let text = format!(
-                    "the subject '{subject}' is not used; the subject of each mail describes its \
-                     event"
-                );
-                plan.skipped(place, text);
-            }
-        }
+        "MailTo" => add_recipients(resource, context, plan),
         "OCF" => {
             context.incomplete_groups.insert(group.to_owned());
-            let (kind, name) =
-                (first.unwrap_or_default(), resource.argument(1).unwrap_or_default());
-            let text = format!(
-                "the resource with the agent {kind} is not imported, because its parameters are in \
-                 /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {} \
-                 ocf:heartbeat:{} … group {group} --future'",
-                quote(name),
-                quote(kind)
-            );
-            plan.manual_step(place, text);
+            leave_ocf_resource(resource, group, plan);
         }
         name if !needs_script(name, resource, plan) => {
             if service::create(name, group, place, plan) {
@@ -210,6 +185,43 @@ fn create_resource(
         name => create_script_resource(name, resource, group, plan),
     }
     None
+}
+
+fn check_argument_count(script: &str, resource: &Resource, plan: &mut Plan) {
+    let count = known_scripts().find(|(name, _)| *name == script).map(|(_, count)| count);
+    if let Some(count) =
+        count.filter(|count| resource.arguments.iter().skip(*count).any(|word| !word.is_empty()))
+    {
+        let text = format!("'{script}' has too many arguments; the import supports {count}");
+        plan.not_understood(&resource.place, text);
+    }
+}
+
+/// Takes over the addresses of a `MailTo` resource.
+fn add_recipients(resource: &Resource, context: &mut ImportContext<'_>, plan: &mut Plan) {
+    let all =
+        resource.argument(0).unwrap_or_default().split([',', ' ']).filter(|to| !to.is_empty());
+    context.mail.to.extend(all.map(str::to_owned));
+    if let Some(subject) = resource.argument(1) {
+        let text = format!(
+            "the subject '{subject}' is not used; the subject of each mail describes its event"
+        );
+        plan.skipped(&resource.place, text);
+    }
+}
+
+/// Tells the user how to create an `OCF` resource, whose parameters are in another file.
+fn leave_ocf_resource(resource: &Resource, group: &str, plan: &mut Plan) {
+    let (kind, name) =
+        (resource.argument(0).unwrap_or_default(), resource.argument(1).unwrap_or_default());
+    let text = format!(
+        "the resource with the agent {kind} is not imported, because its parameters are in \
+         /etc/ha.d/conf/OCF/{kind}/{name}. Create it with 'pcs resource create {} \
+         ocf:heartbeat:{} … group {group} --future'",
+        quote(name),
+        quote(kind)
+    );
+    plan.manual_step(&resource.place, text);
 }
 
 /// Creates a resource whose script has an equivalent in [`AGENTS`]. Returns `false` if it has none.
