@@ -10,6 +10,7 @@ use crate::console::{out, own_arguments, pause, report_error, run_in_lab, run_in
 use crate::demo_events::Watchers;
 use crate::demo_tunnel::Entrance;
 use crate::error::{LabError, io_error};
+use crate::hosts::Host;
 use crate::power::PowerSwitch;
 use crate::probe::{Outage, Prober};
 use crate::{balancer_demo, demo_content, demo_keep, enter};
@@ -175,6 +176,30 @@ fn can_run_anything() -> bool {
     Path::new("/usr/lib/ocf/resource.d/heartbeat/anything").exists() && enter::is_inside_as_root()
 }
 
+impl Fault {
+    fn describe(self, name: &str) -> String {
+        match self {
+            Self::Crash => format!("power loss of {name}"),
+            Self::Cut => format!("the cable of {name} is pulled"),
+            Self::Pause => format!("{name} stands still"),
+            Self::Daemon => format!("kill -9 of the node daemon on {name}"),
+        }
+    }
+
+    /// Causes the fault on `host`, and returns the time at which it took effect. On a busy machine
+    /// the injection takes a while, during which the old holder still answers.
+    fn inject(self, host: &mut Host, program: &Path) -> Result<Instant, LabError> {
+        match self {
+            Self::Crash => host.crash_and(Instant::now),
+            Self::Cut => host.cut(0).map(|()| Instant::now()),
+            Self::Pause => host.pause().map(|()| Instant::now()),
+            Self::Daemon => {
+                host.kill(&format!("{} node", program.display())).map(|_| Instant::now())
+            }
+        }
+    }
+}
+
 fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, LabError> {
     let holder = show.cluster.host_of(0, "ClusterIP")?.ok_or_else(|| LabError::Command {
         command: "crm_resource -W -r ClusterIP".to_owned(),
@@ -204,25 +229,11 @@ fn fault(show: &mut Show, options: &Options, program: &Path) -> Result<bool, Lab
     pause(Duration::from_millis(300));
     out(&format!(
         "\nA client asks {ADDRESS} every 10 ms. {name} holds it; {dc_name} is DC. Now: {}.\n",
-        match options.fault {
-            Fault::Crash => format!("power loss of {name}"),
-            Fault::Cut => format!("the cable of {name} is pulled"),
-            Fault::Pause => format!("{name} stands still"),
-            Fault::Daemon => format!("kill -9 of the node daemon on {name}"),
-        }
+        options.fault.describe(&name)
     ));
     let fault = Instant::now();
     watchers.begin(fault);
-    let host = show.cluster.lab.host(&name)?;
-    // On a busy machine the injection takes a while, during which the old holder still answers.
-    let injected = match options.fault {
-        Fault::Crash => host.crash_and(Instant::now)?,
-        Fault::Cut => host.cut(0).map(|()| Instant::now())?,
-        Fault::Pause => host.pause().map(|()| Instant::now())?,
-        Fault::Daemon => {
-            host.kill(&format!("{} node", program.display())).map(|_| Instant::now())?
-        }
-    };
+    let injected = options.fault.inject(show.cluster.lab.host(&name)?, program)?;
     if options.fault == Fault::Daemon {
         return daemon_fault(show, &prober, &watchers, fault, holder);
     }
