@@ -4,6 +4,7 @@
 //! fingerprint.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use pcs::cluster::known_hosts::KnownHost;
 use pcs::cluster::protocol::{KnownHostsChange, Request};
@@ -94,8 +95,28 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
     let names: Vec<&str> = all.iter().map(|peer| peer.name.as_str()).collect();
     progress(&format!("Synchronizing pcsd certificates on nodes {}...", names.join(", ")));
     let limit = hosts::request_timeout(context);
-    let mut done: BTreeMap<String, KnownHost> = BTreeMap::new();
     let mut errors = Vec::new();
+    let done = send_certificate(&all, &pair, limit, &mut errors)?;
+    send_fingerprints(&done, limit, &mut errors)?;
+    if !done.is_empty() {
+        hosts::update_known_hosts(done, Vec::new())?;
+    }
+    errors.sort();
+    for error in &errors {
+        print_error(&format!("Error: {error}"));
+    }
+    if errors.is_empty() { Ok(()) } else { Err(Failure::Reported) }
+}
+
+/// Sends the certificate to all hosts. Returns those that took it, with the new fingerprint, and
+/// adds a line to `errors` for each other one.
+fn send_certificate(
+    all: &[RemoteHost],
+    pair: &CertificateAndKey,
+    limit: Duration,
+    errors: &mut Vec<String>,
+) -> Cli<BTreeMap<String, KnownHost>> {
+    let mut done: BTreeMap<String, KnownHost> = BTreeMap::new();
     let fields = |_: &RemoteHost| pair.fields();
     // A host may already present the new certificate. In that case, retry with the new fingerprint
     // pinned.
@@ -104,7 +125,7 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
         ..peer.clone()
     };
     let mut again = Vec::new();
-    hosts::run(send_to_all(&all, Request::SetCerts, fields, limit, |name, answer| {
+    hosts::run(send_to_all(all, Request::SetCerts, fields, limit, |name, answer| {
         let Some(peer) = all.iter().find(|peer| peer.name == name) else { return };
         match answer {
             Ok(_) => {
@@ -129,6 +150,15 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
             Err(error) => errors.push(error.line(name)),
         },
     ))?;
+    Ok(done)
+}
+
+/// Tells each host in `done` the new fingerprints of all of them.
+fn send_fingerprints(
+    done: &BTreeMap<String, KnownHost>,
+    limit: Duration,
+    errors: &mut Vec<String>,
+) -> Cli {
     let updated: Vec<RemoteHost> = done
         .iter()
         .map(|(name, host)| RemoteHost { name: name.clone(), host: host.clone() })
@@ -140,13 +170,5 @@ pub(crate) fn sync(context: &mut Context, words: &[String]) -> Cli {
         if let Err(error) = answer {
             errors.push(error.line(name));
         }
-    }))?;
-    if !done.is_empty() {
-        hosts::update_known_hosts(done, Vec::new())?;
-    }
-    errors.sort();
-    for error in &errors {
-        print_error(&format!("Error: {error}"));
-    }
-    if errors.is_empty() { Ok(()) } else { Err(Failure::Reported) }
+    }))
 }

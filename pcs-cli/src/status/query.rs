@@ -132,6 +132,17 @@ fn answer(
     let Some(element) = found else {
         return fail(format!("Resource '{id}' does not exist"));
     };
+    answer_for_resource(cib, element, id, query, rest)
+}
+
+/// Answers a query about the existing resource `element`, whose ID is `id`.
+fn answer_for_resource(
+    cib: &Element,
+    element: &Element,
+    id: &str,
+    query: &str,
+    rest: &[String],
+) -> Cli<QueryResult> {
     let yes = |truth: bool| Ok(QueryResult::Boolean(truth, Vec::new()));
     match (query, rest) {
         ("is-stonith", []) => yes(resource::is_stonith(element)),
