@@ -25,4 +25,5 @@ mod remote_watchdogs;
 mod scheduler_input;
 mod shutdown_locks;
 mod stale_status;
+mod unreported_operations;
 mod waiting;
