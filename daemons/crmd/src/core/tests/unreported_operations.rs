@@ -110,7 +110,7 @@ fn an_adopted_operation_that_disappears_leads_to_a_plan() {
 }
 
 #[test]
-fn a_lost_cancellation_ends_its_transition_and_leads_to_a_plan() {
+fn a_lost_cancellation_is_planned_again_instead_of_resent() {
     let mut world = World::formed();
     begin(&mut world, &[operation(1, "cancel", 2, 10_000, &[]), operation(2, "stop", 3, 0, &[1])]);
     assert!(matches!(world.sent[..], [(SER2, ExecutorCommand::Cancel { .. })]));
@@ -119,4 +119,15 @@ fn a_lost_cancellation_ends_its_transition_and_leads_to_a_plan() {
     assert!(reasons.contains(&expected), "{reasons:?}");
     assert_eq!(world.sent, []);
     assert!(world.controller.is_idle());
+}
+
+#[test]
+fn a_lost_cancellation_ends_its_transition_before_the_next_plan() {
+    let mut world = World::formed();
+    begin(&mut world, &[operation(1, "cancel", 2, 10_000, &[])]);
+    assert!(!world.controller.transitions.is_idle());
+    let asked = world.plan_requests.len();
+    world.handle(Event::Reconnected { node: SER2 });
+    assert_eq!(world.plan_requests.len(), asked);
+    assert!(world.controller.transitions.is_idle());
 }
