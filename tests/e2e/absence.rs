@@ -1,6 +1,6 @@
 //! Tests that a paused or disconnected node causes no harm when it returns.
 
-use crate::problems::Kind;
+use crate::problems::{DOCTOR, Kind, STATUS, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::apply_remedy;
 use crate::world::{TestResult, World, ensure};
@@ -39,7 +39,7 @@ fn short_tokens(world: &mut World) -> TestResult {
     let update = |ms: u32| format!("pcs cluster config update totem token={ms}");
     world.expect_failure(0, &update(100), &["cannot work", "at least 150 ms"])?;
     world.expect_output(0, &update(900), &["Warning: a totem token of 900 ms is risky"])?;
-    world.expect_failure(0, "pcs cluster doctor", &["900 ms is risky", &update(1_000)])?;
+    check_remedy(&world.expect_reported(0, DOCTOR, Kind::ShortToken, &[])?, &update(1_000))?;
     world.run_ok(0, "pcs cluster stop --all")?;
     for node in [0, 1] {
         world.run_ok(node, "sed -i 's/token: 900/token: 50/' /etc/corosync/corosync.conf")?;
@@ -64,8 +64,7 @@ fn unblocked(world: &mut World) -> TestResult {
     world.wait_online(1, 2)?;
     world.until_idle(1)?;
     for node in [0, 1] {
-        let status = world.run_ok(node, "pcs status --full")?;
-        ensure(!status.stdout.contains("never off"), || status.stdout.clone())?;
+        world.expect_unreported(node, STATUS, Kind::FencingRefuted, &[])?;
     }
     world.host(0).cut(0)?;
     world.until_problem(1, Kind::PeerNotFenced, &["ser1"])?;
@@ -75,6 +74,5 @@ fn unblocked(world: &mut World) -> TestResult {
     world.host(0).reconnect(0)?;
     world.wait_online(1, 2)?;
     apply_remedy(world, 1, &world.until_problem(1, Kind::FencingRefuted, &["ser1"])?)?;
-    world.until_absent(0, "pcs status", "never off")?;
-    world.until_absent(1, "pcs status", "never off")
+    world.until_no_problem(0, Kind::FencingRefuted)
 }

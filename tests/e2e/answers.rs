@@ -2,7 +2,7 @@
 //! explain a resource's placement.
 
 use crate::needs::NFTABLES;
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -91,7 +91,7 @@ fn mismatched_settings(world: &mut World) -> TestResult {
     };
     ensure(found.iter().all(agrees), || format!("{found:?}"))?;
     same(world, [0, 1], &[&name])?;
-    world.until_problems(0, 1, Kind::KeyMismatch, &[])?;
+    world.until_count(0, STATUS, Kind::KeyMismatch, 1)?;
     world.run_ok(odd, &format!("pcs cluster stop --force; cp /root/key {key}"))?;
     world.until_no_problem(0, Kind::KeyMismatch)?;
     let conf = "/etc/corosync/corosync.conf";

@@ -2,7 +2,10 @@
 
 use lab::Partition;
 
+use serde_json::json;
+
 use crate::needs::NFTABLES;
+use crate::problems::{DOCTOR, Kind};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -50,8 +53,7 @@ fn start_pair(world: &World, setup: &str, fencing: &str) -> TestResult {
     world.run_ok(0, setup)?;
     world.run_ok(0, "pcs cluster start --all --wait=60 && pcs cluster enable --all")?;
     world.run_ok(0, fencing)?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)
 }
 
@@ -69,20 +71,23 @@ fn added_and_removed(world: &mut World) -> TestResult {
         ("pcs cluster config", "arbitrator: yes"),
         ("pcs cluster config --output-format=cmd", "--arbitrator"),
         ("pcs constraint location one prefers ser3", "has no effect on 'ser3'"),
-        ("pcs resource refresh && pcs status wait && pcs resource explain one", "is an arbitrator"),
         ("pcs cluster cib /run/cib.xml && crm_simulate -x /run/cib.xml -R", ONLINE),
     ] {
         world.expect_output(0, command, &[output])?;
     }
+    let arbitrator =
+        json!({"resources": [{"nodes": [{"node": "ser3", "unavailable": ["arbitrator"]}]}]});
+    world.run_ok(0, "pcs resource refresh && pcs status wait")?;
+    world.expect_json(0, "pcs resource explain one", &arbitrator)?;
     world.run_ok(0, "pcs node maintenance --all && pcs node unmaintenance --all")?;
-    world.expect_output(0, "pcs cluster stop ser3 --plan", &["would not start, stop"])?;
+    world.expect_json(0, "pcs cluster stop ser3 --plan", &json!({"steps": [{"actions": []}]}))?;
     for command in ["node standby ser3", "node maintenance ser3", "resource move one ser3"] {
         world.expect_failure(0, &format!("pcs {command}"), &["'ser3' is an arbitrator"])?;
     }
     world.expect_failure(0, "pcs cluster node remove ser1 ser2", &["Only arbitrators"])?;
-    let report = world.run(0, "pcs cluster doctor")?.combined();
-    let is_wrong = report.contains("ser3 cannot") || report.contains("fence each other");
-    ensure(!is_wrong, || report.clone())?;
+    world.expect_unreported(0, DOCTOR, Kind::NodeUnfenceable, &["ser3"])?;
+    world.expect_unreported(0, DOCTOR, Kind::HostUnchecked, &["ser3"])?;
+    world.expect_unreported(0, DOCTOR, Kind::FenceRace, &[])?;
     let stops = world.journal.count("one", "stop begin")?;
     ensure(stops == 0, || "adding the arbitrator stopped a resource".to_owned())?;
 
@@ -97,7 +102,7 @@ fn added_and_removed(world: &mut World) -> TestResult {
     world.run_ok(1, "grep 'two_node: 1' /etc/corosync/corosync.conf")?;
     world.until_idle(0)?;
     world.expect_output(0, "pcs status", &["2 nodes configured", "partition with quorum"])?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+    world.check_no_fencing(0)?;
     let is_undisturbed = world.journal.count("one", "stop begin")? == stops;
     ensure(is_undisturbed, || "removing the arbitrator stopped a resource".to_owned())?;
     check_no_agent_ran(world)
@@ -118,7 +123,7 @@ fn losses(world: &mut World) -> TestResult {
     world.crash(ARBITRATOR)?;
     world.until_output(0, "pcs status", &["Arbitrator ser3: OFFLINE", "partition with quorum"])?;
     world.run_ok(0, "pcs resource create two ocf:test:journal --wait")?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+    world.check_no_fencing(0)?;
     world.cluster.reboot(ARBITRATOR)?;
     replace_agents(world)?;
     world.run_ok(0, "pcs cluster start ser3 --wait=60")?;

@@ -7,10 +7,13 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
+use model::quorum_device::DeviceFailure;
 use nix::sched::{CloneFlags, setns};
 
+use serde_json::{Value, json};
+
 use crate::needs::QNETD;
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure, pause};
@@ -63,8 +66,11 @@ fn configure(world: &World, net: &str) -> TestResult {
     world.run_ok(0, &format!("{edit} && pcs cluster sync && pcs cluster reload corosync")).map(drop)
 }
 
-fn shown(world: &World, cause: &str) -> TestResult {
-    world.until_output(1, "pcs status", &["ser1, ser2: the quorum device", cause])
+/// Waits until both nodes report a problem of this kind, and the second has this `failure`.
+fn shown(world: &World, kind: Kind, failure: &Value) -> TestResult {
+    let problem = json!({"kind": kind, "reporters": ["ser1", "ser2"]});
+    let status = json!({"problems": [problem], "quorum_device": {"failure": failure}});
+    world.until_json(1, STATUS, &status).map(drop)
 }
 
 fn faults(world: &mut World) -> TestResult {
@@ -75,43 +81,51 @@ fn faults(world: &mut World) -> TestResult {
     world.run_ok(0, &format!("grep -v two_node {CONF} > {CONF}.plain"))?;
 
     configure(world, &format!("host: ser1\nport: {PORT}\nconnect_timeout: 1000"))?;
-    shown(world, "it refuses the connection")?;
+    shown(world, Kind::QuorumDeviceUnreachable, &json!("Refused"))?;
     let response = bad_server(world)?;
-    for (bytes, cause) in [
+    let malformed = |error| json!({"Malformed": {"error": error}});
+    for (bytes, kind, failure) in [
         (
             &b"HTTP/1.1 400 Bad Request\r\n\r\n"[..],
-            "malformed message (unknown message type 18516)",
+            Kind::QuorumDeviceError,
+            malformed("unknown message type 18516"),
         ),
-        (b"\0\x01\xff\xff\xff\xff", "malformed message (a length of 4294967295 bytes"),
-        (b"", "it does not respond"),
+        (
+            b"\0\x01\xff\xff\xff\xff",
+            Kind::QuorumDeviceError,
+            malformed("a length of 4294967295 bytes, above the limit of 32768"),
+        ),
+        (b"", Kind::QuorumDeviceUnreachable, json!("Silent")),
     ] {
         *response.lock().map_err(|error| error.to_string())? = bytes;
-        shown(world, cause)?;
+        shown(world, kind, &failure)?;
     }
-    let refusals = world.log(1).matches("it refuses the connection").count();
+    let refusals = world.log(1).matches(&DeviceFailure::Refused.to_string()).count();
     ensure(refusals == 1, || format!("the refusal is logged {refusals} times"))?;
 
     configure(world, "host: qnetd\nalgorithm: fifty")?;
-    shown(world, "algorithm is 'fifty'")?;
+    shown(world, Kind::QuorumDeviceSetting, &json!({"Misconfigured": {}}))?;
     configure(world, "host: qnetd")?;
-    shown(world, "/etc/corosync/qdevice/net/nssdb has no certificate database")?;
+    shown(world, Kind::QuorumDeviceCertificate, &json!({"NoCredentials": {}}))?;
 
     let remove =
         format!("cp {CONF}.plain {CONF} && pcs cluster sync && pcs cluster reload corosync");
     world.run_ok(0, &remove)?;
-    world.until_absent(1, "pcs status", "the quorum device")?;
+    world.until_json(1, STATUS, &json!({"quorum_device": null}))?;
+    world.until_no_problem(1, Kind::QuorumDeviceCertificate)?;
     qnetd.add_to(&world.cluster, "algorithm=ffsplit")?;
     qnetd.wait_for_votes(&world.cluster, 2)?;
     qnetd.must(
         &world.cluster,
         "pcs qdevice destroy net --force && pcs qdevice setup model net --start",
     )?;
-    shown(world, "it is not signed by the CA")?;
+    shown(world, Kind::QuorumDeviceCertificate, &json!({"ServerCertificate": {}}))?;
+    world.until_problem(1, Kind::QuorumDeviceCertificate, &["not signed by the CA"])?;
     let found = problem(world, 0, Kind::QuorumDeviceCertificate, &[])?;
     apply_remedy(world, 0, &found)?;
     qnetd.wait_for_votes(&world.cluster, 2)?;
 
-    let history = ["ser2 lost the quorum device qnetd", "the quorum device qnetd votes for ser1"];
-    world.until_output(0, "pcs status history", &history)?;
+    let event = |node, change| json!({"node": node, "device": "qnetd", "change": change});
+    world.until_events(0, "", &json!([event("ser2", "lost"), event("ser1", "granted")]))?;
     ensure(daemons(world)? == before, || "the node daemon has restarted".to_owned())
 }

@@ -1,8 +1,11 @@
 //! Tests commands on a running three-node cluster: `--plan` predictions, commands while a node is
 //! down, and concurrent changes.
 
+use serde_json::{Value, json};
+
+use crate::json::{action, plan_with, string};
 use crate::scenario::{Scenario, scenario};
-use crate::world::{TestResult, World, ensure, fail_test};
+use crate::world::{TestResult, World, elements, ensure, fail_test};
 
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("what_a_plan_foretells_is_what_happens", || World::with_cluster(3, 1, plans)),
@@ -21,10 +24,14 @@ pub(crate) const TESTS: &[Scenario] = &[
 /// Creates a resource with the test agent `ocf:test:journal`, waits until it runs, and returns the
 /// index of its host.
 fn create(world: &World, id: &str) -> TestResult<usize> {
-    world.run_ok(0, &format!("pcs resource create {id} ocf:test:journal"))?;
-    let home = world.wait_started(0, id)?;
+    let home = world.start_resource(id)?;
     world.until_idle(0)?;
     Ok(home)
+}
+
+/// Checks the entry of `pcs resource explain one`.
+fn explains(world: &World, host: usize, one: &Value) -> TestResult {
+    world.expect_json(host, "pcs resource explain one", &json!({"resources": [one]})).map(drop)
 }
 
 fn plans(world: &mut World) -> TestResult {
@@ -39,80 +46,51 @@ fn plans(world: &mut World) -> TestResult {
     // `--plan` prints the actions but does not execute them.
     world.wait_started_on(client_host, "one", home)?;
     world.until_idle(client_host)?;
-    let output = world.expect_output(
-        client_host,
-        &format!("pcs node standby {name} --plan"),
-        &["Plan (nothing has been changed)", &format!("Move one ({name} -> "), "in standby"],
-    )?;
+    let plan = |command: &str, pattern: &Value| {
+        world.expect_json(client_host, &format!("pcs {command} --plan"), pattern)
+    };
+    let stops = json!({"actions": [action("Stop", "one", None)]});
+    let standby =
+        plan(&format!("node standby {name}"), &plan_with(&[action("Move", "one", None)]))?;
+    let route = string(&standby["steps"][0]["actions"][0]["details"])?;
     let target = (0..3)
-        .find(|n| output.stdout.contains(&format!("({name} -> {})", world.name(*n))))
-        .ok_or_else(|| format!("no node of the cluster in the plan:\n{}", output.stdout))?;
-    world.expect_output(
-        client_host,
-        "pcs resource create two ocf:test:journal --plan",
-        &["+ primitive two", "Start two"],
-    )?;
-    world.expect_output(
-        client_host,
-        "pcs resource restart one --plan",
-        &["Step 1 of 2", "Stop one", "Start one"],
-    )?;
-    let elsewhere = world.name(target).to_owned();
-    world.expect_output(
-        client_host,
-        &format!("pcs resource move one {elsewhere} --plan"),
-        &["Step 1 of", &format!("Move one ({name} -> {elsewhere})")],
-    )?;
-    world.expect_output(
-        client_host,
-        "pcs resource disable one --plan",
-        &["Stop one", "target-role=Stopped"],
-    )?;
-    world.expect_output(
-        client_host,
-        "pcs resource delete one --plan",
-        &["Stop one", "- primitive one"],
-    )?;
-    world.expect_output(
-        client_host,
-        &format!("pcs cluster stop {name} --plan"),
-        &[&format!("Move one ({name} -> ")],
-    )?;
-    world.expect_output(client_host, "pcs resource refresh one --plan", &["Plan"])?;
-    world.expect_output(client_host, "pcs resource cleanup --plan", &["Nothing to do"])?;
-    world.expect_output(
-        client_host,
-        "pcs property set maintenance-mode=true --plan",
-        &["maintenance-mode=true"],
-    )?;
-    world.expect_output(client_host, "pcs resource enable one --plan", &["Nothing to do"])?;
+        .find(|n| route == format!("{name} -> {}", world.name(*n)))
+        .ok_or_else(|| format!("no node of the cluster in the plan: {standby}"))?;
+    let moves = plan_with(&[action("Move", "one", Some(route))]);
+    let primitive = |fate, id| json!({"configuration": [{"fate": fate, "id": id}]});
+    let sets = |value: &str| json!({"configuration": [{"values": [value]}]});
+    let starts = |id| json!({"actions": [action("Start", id, None)]});
+    for (command, steps) in [
+        ("resource create two ocf:test:journal", [primitive("created", "two"), starts("two")]),
+        ("resource restart one", [stops.clone(), starts("one")]),
+        ("resource disable one", [stops.clone(), sets("target-role=Stopped")]),
+        ("resource delete one", [stops.clone(), primitive("removed", "one")]),
+    ] {
+        plan(command, &json!({"steps": steps}))?;
+    }
+    plan("property set maintenance-mode=true", &json!({"steps": [sets("maintenance-mode=true")]}))?;
+    plan("cluster destroy --all", &json!({"steps": [stops]}))?;
+    plan(&format!("resource move one {}", world.name(target)), &moves)?;
+    plan(&format!("cluster stop {name}"), &moves)?;
+    plan(&format!("cluster node remove {name}"), &moves)?;
+    for (command, is_empty) in [("refresh one", false), ("cleanup", true), ("enable one", true)] {
+        plan(&format!("resource {command}"), &json!({"nothing_to_do": is_empty}))?;
+    }
+    world.expect_output(client_host, "pcs resource restart one --plan", &["Step 1 of 2"])?;
     world.expect_failure(client_host, "pcs status --plan", &["changes nothing"])?;
     world.expect_failure(
         client_host,
         "pcs cluster setup other ser1 --plan",
         &["in a cluster already"],
     )?;
-    world.expect_output(client_host, "pcs cluster destroy --all --plan", &["Stop one"])?;
-    world.expect_output(
-        client_host,
-        &format!("pcs cluster node remove {name} --plan"),
-        &[&format!("Move one ({name} -> ")],
-    )?;
+
     world.until_idle(0)?;
     ensure(version(world)? == before, || "a plan changed the configuration".to_owned())?;
     ensure(world.wait_started(0, "one")? == home, || "a plan moved a resource".to_owned())?;
 
     // `explain` describes the current state and the planned action.
-    world.expect_output(
-        client_host,
-        "pcs resource explain one",
-        &[&format!("Resource: one, started on {name}"), "Scores:", "it is where it should be"],
-    )?;
-    world.expect_output(
-        client_host,
-        "pcs resource explain one --output-format=json",
-        &["\"in-place\""],
-    )?;
+    let one = json!({"active_on": [name], "winner": {"node": name}, "still": {"why": "in-place"}});
+    explains(world, client_host, &one)?;
 
     // An interactive `--wait` shows the pending action. Later plans use the measured duration as an
     // estimate.
@@ -125,27 +103,21 @@ fn plans(world: &mut World) -> TestResult {
     let (from, to) = (world.name(slow).to_owned(), world.name((slow + 1) % 3).to_owned());
     world.run_ok(client_host, "pcs resource defaults update resource-stickiness=1")?;
     world.run_ok(client_host, &format!("pcs resource move slow {to}"))?;
-    let estimate = format!("Move slow ({to} -> {from}), unavailable for about ");
-    let plan = world
-        .expect_output(client_host, &format!("pcs resource move slow {from} --plan"), &[&estimate])?
-        .combined();
-    let seconds = plan
-        .split_once(&estimate)
-        .and_then(|(_, rest)| rest.split(['.', ' ']).next()?.parse::<u32>().ok());
+    let back = plan_with(&[action("Move", "slow", Some(&format!("{to} -> {from}")))]);
+    let estimate = plan(&format!("resource move slow {from}"), &back)?;
+    let mut actions = elements(&estimate["steps"][0]["actions"]);
+    let down_ms =
+        actions.find(|one| one["subject"] == "slow").and_then(|one| one["down_ms"].as_u64());
     // Accept an estimate between the 6 s that the agent sleeps in total and the operation timeout
     // of 60 s, because a busy machine adds time.
-    ensure(seconds.is_some_and(|seconds| (6..60).contains(&seconds)), || plan.clone())?;
+    ensure(down_ms.is_some_and(|ms| (6_000..60_000).contains(&ms)), || estimate.to_string())?;
     world.until_idle(0)?;
     ensure(world.wait_started(0, "one")? == home, || "one has moved by itself".to_owned())?;
 
     // The real command must do what `--plan` predicted.
     world.run_ok(client_host, &format!("pcs node standby {name}"))?;
     world.wait_started_on(0, "one", target)?;
-    world.expect_output(
-        client_host,
-        &format!("pcs resource explain one --node {name}"),
-        &["but it is in standby"],
-    )?;
+    explains(world, client_host, &json!({"nodes": [{"node": name, "unavailable": ["standby"]}]}))?;
     world.check_never_active_twice()
 }
 
@@ -215,10 +187,13 @@ fn desired(world: &mut World) -> TestResult {
     for file in ["/run/desired.xml", "/run/desired.json"] {
         world.run_ok(0, &format!("pcs export {file}"))?;
         world.expect_output(0, &format!("pcs apply -f {file}"), &["Nothing to do"])?;
-        world.expect_output(0, &format!("pcs apply -f {file} --plan"), &["Nothing to do"])?;
+        world.expect_json(
+            0,
+            &format!("pcs apply -f {file} --plan"),
+            &json!({"nothing_to_do": true}),
+        )?;
         let wanted = world.run_ok(0, query)?.stdout;
-        world.run_ok(0, "pcs resource create stray ocf:test:journal")?;
-        world.wait_started(0, "stray")?;
+        world.start_resource("stray")?;
         world.run_ok(0, "pcs tag delete marked")?;
         world.run_ok(0, "pcs property set no-quorum-policy=stop")?;
         world.expect_output(
@@ -359,18 +334,15 @@ fn with_a_node_down(world: &mut World) -> TestResult {
     let other = (0..3).find(|n| *n != home && *n != lost).unwrap_or(here);
     let other_name = world.name(other).to_owned();
 
-    world.expect_output(here, "pcs resource explain one", &[&format!("{gone}: "), "offline"])?;
+    explains(world, here, &json!({"nodes": [{"node": gone, "unavailable": ["offline"]}]}))?;
     world.expect_failure(
         here,
         &format!("pcs resource move one {gone} --wait=60"),
         &["Unable to move"],
     )?;
     world.wait_started_on(here, "one", home)?;
-    world.expect_output(
-        here,
-        &format!("pcs node standby {name} --plan"),
-        &[&format!("Move one ({name} -> {other_name})")],
-    )?;
+    let moves = plan_with(&[action("Move", "one", Some(&format!("{name} -> {other_name}")))]);
+    world.expect_json(here, &format!("pcs node standby {name} --plan"), &moves)?;
     world.run_ok(here, "pcs resource defaults update resource-stickiness=100")?;
     world.run_ok(here, &format!("pcs resource move one {other_name}"))?;
     world.wait_started_on(here, "one", other)?;
@@ -381,17 +353,14 @@ fn with_a_node_down(world: &mut World) -> TestResult {
     world.wait_started_on(here, "one", home)?;
     world.run_ok(here, "pcs resource disable one --wait=60")?;
     ensure(world.cluster.host_of(here, "one")?.is_none(), || "one still runs".to_owned())?;
-    world.expect_output(
-        here,
-        "pcs resource explain one",
-        &["it is disabled", "pcs resource enable one"],
-    )?;
+    let enable = json!({"command": "pcs resource enable one"});
+    explains(world, here, &json!({"cause": {"kind": "disabled"}, "remedies": [enable]}))?;
     world.run_ok(here, "pcs resource enable one --wait=60")?;
     world.wait_started(here, "one")?;
     world.run_ok(here, "pcs resource disable two --safe --wait=60")?;
     world.run_ok(here, "pcs resource enable two --wait=60")?;
     world.run_ok(here, "pcs resource unmanage one")?;
-    world.expect_output(here, "pcs resource explain one", &["it is not managed"])?;
+    explains(world, here, &json!({"cause": {"kind": "unmanaged"}}))?;
     world.run_ok(here, "pcs resource manage one")?;
     world.run_ok(here, "pcs resource cleanup")?;
     world.run_ok(here, "pcs resource refresh one")?;
@@ -414,7 +383,7 @@ fn with_a_node_down(world: &mut World) -> TestResult {
     world.run_ok(here, &format!("pcs node standby {gone}"))?;
     world.run_ok(here, &format!("pcs node unstandby {gone}"))?;
     world.run_ok(here, &format!("pcs node maintenance {name} --wait=60"))?;
-    world.expect_output(here, "pcs resource explain one", &["maintenance"])?;
+    explains(world, here, &json!({"nodes": [{"node": name, "unavailable": ["maintenance"]}]}))?;
     world.run_ok(here, &format!("pcs node unmaintenance {name} --wait=60"))?;
     world.run_ok(here, &format!("pcs node attribute {gone} rack=7"))?;
     world.expect_output(here, "pcs node attribute", &["rack=7"])?;

@@ -1,11 +1,12 @@
 //! Tests that `pcs resource explain` names the root cause of a problem, and that the commands it
 //! suggests fix it.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use crate::problems::Kind;
+use crate::json::{ensure_fits, select, string};
+use crate::problems::{DOCTOR, Kind, STATUS, check_remedy};
 use crate::scenario::{Scenario, scenario};
-use crate::world::{TestResult, World, elements, ensure, fail_test};
+use crate::world::{TestResult, World, elements, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("explain_names_changes_rules_capacity_and_promotions_with_remedies_that_work", || {
@@ -29,32 +30,19 @@ stop) rm -f $state ;;
 monitor) [ -e $state ] || exit 7; [ ! -e /run/sick-$OCF_RESOURCE_INSTANCE ] || exit 1 ;;
 esac"#;
 
-/// Waits until the output of `pcs resource explain` for `id` contains all `needles`.
-fn explains(world: &World, id: &str, needles: &[&str]) -> TestResult {
-    world.until_output(0, &format!("pcs resource explain {id}"), needles)
+/// Waits until `pcs resource explain` has an entry like `resource`, and returns its whole output.
+fn explains(world: &World, arguments: &str, resource: &Value) -> TestResult<Value> {
+    world.until_json(0, &explain(arguments), &json!({"resources": [resource]}))
 }
 
-/// Returns the JSON output of `pcs resource explain`.
-fn json(world: &World, arguments: &str) -> TestResult<Value> {
-    world.json(0, &format!("pcs resource explain {arguments}"))
+fn explain(arguments: &str) -> String {
+    format!("pcs resource explain {arguments}")
 }
 
-/// Returns the contents of a JSON string, or an error for any other value.
-fn string(value: &Value) -> TestResult<String> {
-    Ok(value.as_str().ok_or_else(|| format!("expected a string, but found {value}"))?.to_owned())
-}
-
-/// Runs the first command that `pcs resource explain` suggests for `id`.
-fn apply_remedy(world: &World, id: &str) -> TestResult {
-    let text = world.run_ok(0, &format!("pcs resource explain {id}"))?.stdout;
-    let mut remedies = text.lines().filter_map(|line| {
-        let line = line.trim_start();
-        line.strip_prefix("To change that: ").or_else(|| line.strip_prefix("Or: "))
-    });
-    match remedies.find(|remedy| remedy.starts_with("pcs ")) {
-        Some(command) => world.run_ok(0, command).map(drop),
-        None => fail_test(format!("no command in:\n{text}")),
-    }
+/// Runs the first of the `remedies` that has a command.
+fn apply_first(world: &World, remedies: &Value) -> TestResult {
+    let found = elements(remedies).find(|remedy| remedy["command"][0] == "pcs");
+    world.run_remedy(0, found.ok_or_else(|| format!("no command in {remedies}"))?)
 }
 
 fn placement(world: &mut World) -> TestResult {
@@ -64,10 +52,10 @@ fn placement(world: &mut World) -> TestResult {
     capacity(world)?;
     past_decisions(world)?;
     world.run_ok(0, "pcs cluster stop ser3 && pcs cluster stop ser2 --force")?;
-    let stopped = ["web is stopped: there is no quorum, because ser2 and ser3 were stopped"];
-    explains(world, "web", &stopped)?;
-    world.expect_output(0, "crm_resource --why -r web", &stopped)?;
-    apply_remedy(world, "web")?;
+    let stopped = json!({"cause": {"kind": "nodes_stopped", "nodes": ["ser2", "ser3"]}});
+    let web = &explains(world, "web", &stopped)?["resources"][0];
+    world.expect_output(0, "crm_resource --why -r web", &[string(&web["verdict"])?])?;
+    apply_first(world, &web["remedies"])?;
     world.wait_started(0, "web").map(drop)
 }
 
@@ -75,23 +63,34 @@ fn moves(world: &World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.run_ok(0, "pcs constraint location add home web ser3 100")?;
     world.wait_started_on(0, "web", 2)?;
-    let preferred = [
-        "web runs on ser3, where it should be: ser3 gets +100 from location constraint home",
-        "To change that: pcs constraint delete home",
-        "Constraint home was set by root at 20",
-        "Last result: ok. Usually ",
-    ];
+    let preferred = json!({
+        "cause": {"kind": "location", "constraints": ["home"]},
+        "still": {"why": "in-place"},
+        "nodes": [{"node": "ser3", "contributions": [{"constraint": "home", "score": 100}]}],
+        "remedies": [{"command": "pcs constraint delete home"}],
+        "constraints": [{"id": "home", "user": "root"}],
+        "recurring": [{"last_result": "ok"}],
+    });
     explains(world, "web", &preferred)?;
-    world.expect_output(0, "pcs node standby ser3 --plan", &["+ ser3: standby=on"])?;
+    let change = json!({"fate": "created", "owner": "ser3", "values": ["standby=on"]});
+    world.expect_json(
+        0,
+        "pcs node standby ser3 --plan",
+        &json!({"steps": [{"configuration": [change]}]}),
+    )?;
     world.run_ok(0, "pcs node standby ser3")?;
     world.wait_moved(0, "web", 2)?;
-    explains(world, "web", &["  It was started on ser", ", because root put ser3 in standby"])?;
-    let report = json(world, "web")?;
-    let user = &report["resources"][0]["last_change"]["cause"]["user"];
-    ensure(user == "root" && elements(&report["history"]).count() > 1, || report.to_string())?;
+    let standby = json!({"kind": "changed", "standby": {"ser3": true}});
+    let events = world.until_events(0, "ser3", &json!([standby]))?;
+    let cause = json!({"user": "root", "time": select(&events, &standby)[0]["event_time"]});
+    let report =
+        explains(world, "web", &json!({"last_change": {"operation": "start", "cause": cause}}))?;
+    ensure(elements(&report["history"]).count() > 1, || report.to_string())?;
+    // Only a running cluster gives these lines.
+    world.expect_output(0, &explain("web"), &["It was started on", "home was set by root"])?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs property set transition-delay=5min && pcs node unstandby ser3")?;
-    let action = &json(world, "web")?["resources"][0]["actions"][0];
+    let action = &world.json(0, &explain("web"))?["resources"][0]["actions"][0];
     ensure(action["verb"] == "Move" && action["reason"].to_string().contains("ser3"), || {
         action.to_string()
     })?;
@@ -106,37 +105,55 @@ fn rules(world: &World) -> TestResult {
     let rule = "pcs constraint location job rule score=-INFINITY";
     world.run_ok(0, &format!("{rule} constraint-id=future date gt {later}-06-01"))?;
     world.run_ok(0, &format!("{rule} constraint-id=night date-spec years={year}-{next}"))?;
-    let night = format!("night (rule \"date-spec years={year}-{next}\", until {later}-01-01 ");
-    let future = format!("Constraint future takes effect at {later}-06-01 00:00:01");
-    let wait = format!("To change that: Wait until {later}-01-01");
-    explains(world, "job", &["job is stopped", &night, &future, &wait, "night was set by root"])?;
-    apply_remedy(world, "job")?;
+    // The rules are in local time, and JSON has UTC.
+    let utc = |local: String| {
+        let line = format!("date -u -d @$(date -d '{local}' +%s) +%FT%T.000Z");
+        world.run_ok(0, &line).map(|output| output.stdout.trim().to_owned())
+    };
+    let (end, start) = (utc(format!("{later}-01-01"))?, utc(format!("{later}-06-01 00:00:01"))?);
+    let stopped = json!({
+        "role": "Stopped",
+        "cause": {"kind": "location", "constraints": ["night"]},
+        "constraints": [
+            {"id": "night", "is_in_effect": true, "next_change_time": end, "user": "root"},
+            {"id": "future", "is_in_effect": false, "next_change_time": start},
+        ],
+    });
+    let remedies = &explains(world, "job", &stopped)?["resources"][0]["remedies"];
+    ensure(string(&remedies[0]["advice"])?.contains(&format!("{later}-01-01")), || {
+        remedies.to_string()
+    })?;
+    apply_first(world, remedies)?;
     world.wait_started(0, "job")?;
     world.run_ok(0, &format!("{rule} constraint-id=link not_defined uplink"))?;
-    explains(world, "job", &["rule \"not_defined uplink\", and uplink is not set on ser"])?;
+    let unset =
+        json!({"condition": {"text": "not_defined uplink", "attributes": {"uplink": null}}});
+    explains(world, "job", &json!({"nodes": [{"contributions": [unset]}]}))?;
     world.run_ok(0, "pcs resource delete job").map(drop)
 }
 
 fn promotion(world: &World) -> TestResult {
     world.run_ok(0, "pcs resource create db ocf:pacemaker:Stateful promotable")?;
-    explains(world, "db-clone", &["Promoted: ser", "instead"])?;
+    explains(world, "db-clone", &json!({"role": "Promoted"}))?;
     world.until_idle(0)?;
-    let runner_up = string(&json(world, "db-clone")?["clone"]["promotion"]["runner_up"])?;
-    apply_remedy(world, "db-clone")?;
-    explains(
-        world,
-        "db-clone",
-        &[&format!("It was promoted on {runner_up}"), "pcs resource clear db-clone"],
-    )?;
+    let promotion = &world.json(0, &explain("db-clone"))?["clone"]["promotion"];
+    apply_first(world, &promotion["remedies"])?;
+    let node = string(&promotion["runner_up"])?;
+    let promoted = json!({
+        "resources": [{"last_change": {"operation": "promote", "node": node}}],
+        "clone": {"promotion": {"remedies": [{"command": "pcs resource clear db-clone"}]}},
+    });
+    world.until_json(0, &explain("db-clone"), &promoted)?;
     world.run_ok(0, "pcs resource clear db-clone")?;
     let ban = "pcs constraint location db-clone rule id=never role=Promoted score=-INFINITY";
     world.run_ok(0, &format!("{ban} defined '#uname'"))?;
-    let problem = ["db-clone has no promoted instance: location constraint", "constraint delete"];
-    world.until_output(0, "pcs status", &problem)?;
-    world.until_output(0, "pcs cluster doctor", &problem)?;
+    for line in [STATUS, DOCTOR] {
+        let problem =
+            world.until_reported(0, line, Kind::NotPromoted, &["db-clone", "location-db-clone"])?;
+        check_remedy(&problem, "pcs constraint delete location-db-clone")?;
+    }
     world.run_ok(0, "pcs resource meta db-clone target-role=Unpromoted")?;
-    let status = world.run_ok(0, "pcs status")?.stdout;
-    ensure(!status.contains("no promoted instance"), || status.clone())?;
+    world.expect_unreported(0, STATUS, Kind::NotPromoted, &[])?;
     world.run_ok(0, "pcs resource delete db")?;
     health(world)
 }
@@ -144,12 +161,14 @@ fn promotion(world: &World) -> TestResult {
 fn health(world: &World) -> TestResult {
     world.run_ok(0, "pcs property set node-health-strategy=migrate-on-red")?;
     world.run_ok(0, "attrd_updater -N ser2 -n '#health-disk' -U red")?;
-    let remedy = "attrd_updater -N ser2 -n '#health-disk' -U green";
-    let problem = ["ser2 is unhealthy: #health-disk is red, so it runs no resources", remedy];
-    world.until_output(0, "pcs status", &problem)?;
-    world.until_output(0, "pcs cluster doctor", &problem)?;
-    world.run_ok(0, remedy)?;
-    world.wait("good health", || Ok(!world.run_ok(0, "pcs status")?.stdout.contains("unhealthy")))
+    let remedy = "attrd_updater -N ser2 -n #health-disk -U green";
+    for line in [STATUS, DOCTOR] {
+        let problem =
+            world.until_reported(0, line, Kind::NodeUnhealthy, &["ser2", "#health-disk"])?;
+        check_remedy(&problem, remedy)?;
+    }
+    world.run_ok(0, &remedy.replace('#', "\\#"))?;
+    world.until_no_problem(0, Kind::NodeUnhealthy)
 }
 
 fn capacity(world: &World) -> TestResult {
@@ -162,13 +181,14 @@ fn capacity(world: &World) -> TestResult {
         let rest = format!("pcs resource utilization {id} cpu=3 && pcs resource enable {id}");
         world.run_ok(0, &format!("{create} && {rest}"))?;
     }
-    let numbers = "not enough cpu: 3 needed, 1 of 4 free, used by vm1 with 3";
-    explains(
-        world,
-        "vm2",
-        &["vm2 is stopped", numbers, "To change that: pcs node utilization ser"],
-    )?;
-    apply_remedy(world, "vm2")?;
+    let users = json!([{"resource": "vm1", "amount": 3}]);
+    let shortage = json!({"attribute": "cpu", "needed": 3, "free": 1, "total": 4, "users": users});
+    let stopped = json!({
+        "cause": {"kind": "capacity"},
+        "nodes": [{"node": "ser1", "contributions": [{"shortages": [shortage]}]}],
+        "remedies": [{"command": "pcs node utilization ser1 cpu=6"}],
+    });
+    apply_first(world, &explains(world, "vm2", &stopped)?["resources"][0]["remedies"])?;
     world.wait_started(0, "vm2").map(drop)
 }
 
@@ -178,19 +198,18 @@ fn past_decisions(world: &World) -> TestResult {
     world.run_ok(0, "sleep 1.1; pcs resource create late ocf:test:journal")?;
     world.wait_started(0, "late")?;
     let minute = "late --at \"$(date '+%F %H:%M')\"";
-    explains(world, minute, &["As ser", " decided at ", "Resource: late"])?;
+    world.until_json(
+        0,
+        &explain(minute),
+        &json!({"decision": {}, "simulated": null, "resources": [{"resource": "late"}]}),
+    )?;
     let too_early = format!("pcs resource explain late --at '{before}'");
     world.expect_failure(0, &too_early, &["'late' did not exist when ser", " decided at 20"])?;
-    explains(
-        world,
-        "web --at now --node-down ser3",
-        &["A simulation, not a real decision", "ser3 down"],
-    )?;
-    let simulated = "pcs resource explain web --at now --node-up ser3";
-    let heading = ["A simulation, not a real decision", "but with ser3 up"];
-    let text = world.expect_output(0, simulated, &heading)?.stdout;
-    ensure(!text.contains(" decided at "), || text.clone())?;
-    let decision = &json(world, "web --at now")?["decision"];
+    for (option, field) in [("--node-down", "nodes_down"), ("--node-up", "nodes_up")] {
+        let simulation = json!({"decision": {}, "simulated": {field: ["ser3"]}});
+        world.until_json(0, &explain(&format!("web --at now {option} ser3")), &simulation)?;
+    }
+    let decision = &world.json(0, &explain("web --at now"))?["decision"];
     let mut fields: Vec<_> = decision.as_object().into_iter().flat_map(|all| all.keys()).collect();
     fields.sort();
     ensure(fields == ["file", "node", "time"], || decision.to_string())
@@ -198,12 +217,11 @@ fn past_decisions(world: &World) -> TestResult {
 
 fn operations(world: &mut World) -> TestResult {
     for number in 0..world.count() {
-        let file = "/usr/lib/ocf/resource.d/test/noisy";
-        let install = format!(
-            "mount -t tmpfs tmpfs /usr/lib/ocf/resource.d/test && cat >{file} <<'END'\n{AGENT}\nEND\n\
-             chmod 755 {file} && useradd -M -G haclient anna"
-        );
-        world.run_ok(number, &install)?;
+        world.run_ok(
+            number,
+            "mount -t tmpfs tmpfs /usr/lib/ocf/resource.d/test && useradd -M -G haclient anna",
+        )?;
+        world.install(number, "/usr/lib/ocf/resource.d/test/noisy", AGENT)?;
     }
     access_lists(world)?;
     timeout(world)?;
@@ -221,51 +239,54 @@ fn access_lists(world: &World) -> TestResult {
     )?;
     world.until_idle(0)?;
     let anna = |command: &str| format!("systole as-user anna /proc/self/exe {command}");
-    for (command, needle) in [
-        ("pcs resource explain vault", "access lists hide part of the configuration"),
-        (
-            "pcs resource meta vault priority=1 --plan",
-            "access lists hide part of the configuration",
-        ),
-        ("crm_resource --why -r vault", "where it should be"),
-    ] {
-        let text = world.expect_output(0, &anna(command), &[needle])?.stdout;
-        ensure(!text.to_lowercase().contains("restart"), || text.clone())?;
-    }
+    let in_place =
+        json!({"is_filtered": true, "resources": [{"cause": {"kind": "in_place"}, "actions": []}]});
+    let report = world.expect_json(0, &anna(&explain("vault")), &in_place)?;
+    let verdict = string(&report["resources"][0]["verdict"])?;
+    let why = world.expect_output(0, &anna("crm_resource --why -r vault"), &[verdict])?.stdout;
+    ensure(!why.to_lowercase().contains("restart"), || why.clone())?;
+    let note = ["access lists hide part of the configuration"];
+    let plan = anna("pcs resource meta vault priority=1 --plan");
+    world.expect_output(0, &plan, &note)?;
+    world.expect_json(0, &plan, &json!({"steps": [{"actions": [], "anyway": []}]}))?;
     world.expect_failure(0, &anna("pcs resource update vault hang=1"), &["permission denied"])?;
     world.run_ok(0, "pcs acl permission add limited deny xpath //constraints")?;
     world.run_ok(0, "pcs constraint location vault avoids ser1 ser2")?;
-    let unknown = ["vault is stopped; the cluster's plan for it is unknown"];
-    world.until_output(0, &anna("pcs resource explain vault"), &unknown)?;
-    let text = world.run_ok(0, &anna("pcs resource explain vault"))?.stdout;
-    ensure(!text.contains("To be done") && !text.contains("Chosen"), || text.clone())?;
+    let hidden =
+        json!({"role": "Stopped", "cause": {"kind": "hidden"}, "actions": [], "winner": null});
+    world.until_json(0, &anna(&explain("vault")), &json!({"resources": [hidden]}))?;
+    world.expect_output(0, &anna(&explain("vault")), &["plan for it is unknown"])?;
     world.run_ok(0, "pcs acl disable && pcs resource delete vault").map(drop)
 }
 
 fn timeout(world: &World) -> TestResult {
     world
         .run_ok(0, "pcs resource create disk ocf:test:noisy hang=1 pin=hush op start timeout=3s")?;
-    let output = "its last output: \"mounting with ******\", and on stderr \"no route\"";
-    let remedy = "It will not return to ser2 until you type: pcs resource cleanup disk";
-    explains(world, "disk", &["disk is stopped", "did not complete within 3s", output, remedy])?;
+    let failure = |node| json!({"node": node, "fail_count": 1_000_000, "expiry_time": null});
+    let stopped = json!({
+        "role": "Stopped",
+        "cause": {"kind": "failure"},
+        "failures": [failure("ser1"), failure("ser2")],
+        "remedies": [{"command": "pcs resource cleanup disk"}],
+    });
+    let disk = &explains(world, "disk", &stopped)?["resources"][0];
+    let verdict = string(&disk["verdict"])?;
+    let has_output = ["within 3s", r#"output: "mounting with ******""#, r#"stderr "no route""#]
+        .iter()
+        .all(|one| verdict.contains(one));
+    ensure(has_output, || verdict.to_owned())?;
     world.until_output(0, "cat /var/log/pacemaker/pacemaker.log", &["mounting with ******"])?;
-    let text = world.run_ok(0, "pcs resource explain disk")?.stdout;
-    let time = text.split_once("It failed on ser1 at ").and_then(|(_, rest)| rest.split_once('.'));
-    let Some((time, _)) = time else { return fail_test(text) };
+    let on_ser1 = |disk: &Value, field: &str| -> TestResult<String> {
+        let failure = elements(&disk["failures"]).find(|one| one["node"] == "ser1");
+        string(&failure.unwrap_or(&Value::Null)[field]).map(str::to_owned)
+    };
+    let time = on_ser1(disk, "time")?;
     // The list of failed actions shows the same time, in Pacemaker's format.
     let listed = world.run_ok(0, &format!("date -d '{time}' '+%a %b %e %T %Y'"))?.stdout;
     world.expect_output(0, "pcs status | grep 'disk start on ser1 '", &[listed.trim()])?;
-    let disk = &json(world, "disk")?["resources"][0];
-    ensure(
-        disk["failures"][0]["fail_count"] == 1_000_000 && disk["cause"]["kind"] == "failure",
-        || disk.to_string(),
-    )?;
-    let expiry = |disk: &Value| {
-        elements(&disk["failures"]).find(|one| one["node"] == "ser1")?.get("expiry_time").cloned()
-    };
-    ensure(expiry(disk) == Some(Value::Null), || disk.to_string())?;
+
     world.run_ok(0, "pcs resource meta disk failure-timeout=1h")?;
-    let expiry = string(&expiry(&json(world, "disk")?["resources"][0]).unwrap_or_default())?;
+    let expiry = on_ser1(&world.json(0, &explain("disk"))?["resources"][0], "expiry_time")?;
     let seconds = format!("echo $(($(date -d '{expiry}' +%s) - $(date -d '{time}' +%s)))");
     let seconds = world.run_ok(0, &seconds)?.stdout;
     // Allow for some delay, because the fail count is written just after the operation result,
@@ -278,36 +299,41 @@ fn restart_loop(world: &World) -> TestResult {
     world.run_ok(0, "pcs resource create cache ocf:test:noisy op monitor interval=1s clone")?;
     world.until_idle(0)?;
     world.run_ok(1, "touch /run/sick-cache")?;
-    explains(world, "cache-clone", &["is in a restart loop: it has failed ", " times on ser2"])?;
-    world.wait("doctor to name the looping instance", || {
-        let found = crate::doctor::findings(world, Kind::RestartLoop)?;
-        let mut messages = found.iter().filter_map(|one| one["message"].as_str());
-        Ok(messages.any(|text| text.contains("cache") && text.contains("ser2")))
-    })?;
-    let report = json(world, "cache-clone")?;
-    let healthy: String = elements(&report["resources"])
-        .filter(|one| one["target"] == "ser1")
-        .map(|one| one["verdict"].to_string())
-        .collect();
-    ensure(healthy.contains("runs on ser1") && !healthy.contains("failed"), || healthy.clone())?;
-    apply_remedy(world, "cache-clone")?;
-    explains(world, "cache-clone", &["ser2 has no instance: its monitor failed on ser2"])
+    let looping = json!({"cause": {"kind": "restart_loop", "node": "ser2"}});
+    explains(world, "cache-clone", &looping)?;
+    world.until_reported(0, DOCTOR, Kind::RestartLoop, &["cache", "ser2"])?;
+    let report = explains(world, "cache-clone", &looping)?;
+    ensure_fits(
+        &report["resources"],
+        &json!([{"target": "ser1", "cause": {"kind": "in_place"}, "failures": []}]),
+    )?;
+    apply_first(world, &select(&report["resources"], &looping)[0]["remedies"])?;
+    let missing = json!({"node": "ser2", "remedies": [{"command": "pcs resource cleanup cache"}]});
+    world
+        .until_json(0, &explain("cache-clone"), &json!({"clone": {"without_instance": [missing]}}))
+        .map(drop)
 }
 
 fn waits(world: &World) -> TestResult {
     world.until_idle(0)?;
     world.run_ok(0, "pcs property set transition-delay=5min")?;
     world.run_ok(0, "pcs resource create delayed ocf:test:noisy")?;
-    explains(world, "delayed", &["delayed will start", "Waiting: ", "transition-delay"])?;
+    let (start, wait) =
+        (json!({"actions": [{"verb": "Start"}]}), json!({"kind": Kind::TransitionDelay}));
+    world.until_json(0, &explain("delayed"), &json!({"resources": [start], "waiting": [wait]}))?;
+    world.expect_output(0, &explain("delayed"), &["Waiting: "])?;
     world.run_ok(
         0,
         "pcs resource create slow ocf:test:noisy hang=1 op start timeout=200s --group g",
     )?;
     world.run_ok(0, "pcs resource create after ocf:test:noisy --group g")?;
     world.run_ok(0, "pcs property set transition-delay=0")?;
+    let start = json!({"resource": "slow", "task": "start", "is_running": true});
     explains(
         world,
         "after",
-        &["after will start (ser", "after the start of slow on ser", " at most)"],
-    )
+        &json!({"cause": {"kind": "awaits_operations", "operations": [start]}}),
+    )?;
+    // The deadline of the awaited operation is only in the text.
+    world.until_output(0, &explain("after"), &[" at most)"])
 }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use crate::problems::{DOCTOR, Kind};
 use crate::scenario::{Scenario, scenario};
 use crate::web_access::User;
 use crate::world::{TestResult, World, ensure};
@@ -80,25 +81,23 @@ fn outlives_daemon(world: &mut World) -> TestResult {
 
 fn coverage(world: &mut World) -> TestResult {
     let file = "/usr/sbin/fence_cloud";
-    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{CLOUD_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.install(0, file, CLOUD_AGENT)?;
     world.run_ok(0, &format!("printf '4710,ser1\\n4711,ser2\\n' >{file}.list"))?;
     world.run_ok(0, "pcs stonith create cloud fence_cloud && pcs stonith delete power")?;
     world.until_output(0, "stonith_admin --list ser2", &["cloud"])?;
     world.until_absent(0, "stonith_admin --list ser3", "power")?;
-    let doctor = world.expect_failure(0, "pcs cluster doctor", &["ser3 cannot be fenced"])?;
-    ensure(!doctor.stdout.contains("ser2 cannot be fenced"), || doctor.stdout.clone())?;
+    world.expect_reported(0, DOCTOR, Kind::NodeUnfenceable, &["ser3"])?;
+    world.expect_unreported(0, DOCTOR, Kind::NodeUnfenceable, &["ser2"])?;
     world.expect_failure(0, "pcs stonith fence ser3", &["no device can fence ser3"])?;
     // Make `list` fail, so that the fencer falls back to querying the status of each target.
     world.run_ok(0, &format!("rm {file}.list && pcs stonith update cloud pcmk_list_retries=1"))?;
-    let doctor = world.run(0, "pcs cluster doctor")?;
-    ensure(!doctor.stdout.contains("cannot be fenced"), || doctor.stdout.clone())?;
+    world.expect_unreported(0, DOCTOR, Kind::NodeUnfenceable, &[])?;
     world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }
 
 fn failing_device(world: &mut World) -> TestResult {
     crate::doctor::fence_race(world)?;
-    let file = "/usr/sbin/fence_talk";
-    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{LEAKING_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.install(0, "/usr/sbin/fence_talk", LEAKING_AGENT)?;
     let options = "pin=seven-four-one pcmk_host_list=ser2 pcmk_monitor_retries=3";
     world.run_ok(0, &format!("pcs stonith create talk fence_talk {options} --disabled"))?;
     world.run_ok(0, "pcs constraint location talk prefers ser1 && pcs stonith enable talk")?;
@@ -109,8 +108,7 @@ fn failing_device(world: &mut World) -> TestResult {
 }
 
 fn board_form(world: &mut World) -> TestResult {
-    let file = "/usr/sbin/fence_board";
-    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{BOARD_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.install(0, "/usr/sbin/fence_board", BOARD_AGENT)?;
     let user = User::log_in_on(world, 0, "hacluster")?;
     for (agent, is_board) in [("fence_board", true), ("fence_lab", false)] {
         let form = user.get(&format!("/forms/create?agent=stonith:{agent}"))?.body;

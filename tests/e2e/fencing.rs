@@ -3,8 +3,11 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
+use crate::json::{FENCINGS, select};
 use crate::needs::NFTABLES;
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -74,8 +77,7 @@ pub(crate) const TESTS: &[Scenario] = &[
 ];
 
 fn removed_while_lost(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let (other, name) = ((home + 1) % 3, world.name(home).to_owned());
     world.wait_started_on(other, "one", home)?;
     world.power.set_broken(true)?;
@@ -99,8 +101,7 @@ fn removed_while_lost(world: &mut World) -> TestResult {
 }
 
 fn removed_from_pair(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let (other, name) = (1 - home, world.name(home).to_owned());
     world.until_idle(other)?;
     world.power.set_broken(true)?;
@@ -118,7 +119,7 @@ fn taken_out_and_in(world: &mut World) -> TestResult {
         world.until_idle(0)?;
         world.run_ok(0, add)?;
         world.until_idle(0)?;
-        world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+        world.check_no_fencing(0)?;
     }
     world.wait_online(0, 3)
 }
@@ -132,11 +133,7 @@ fn lost_node(world: &mut World) -> TestResult {
         let name = world.name(home).to_owned();
         world.crash(home)?;
         world.wait_moved(observer, "one", home)?;
-        world.until_output(
-            observer,
-            "pcs stonith history",
-            &[&format!("reboot of {name} successful")],
-        )?;
+        world.until_fenced(observer, &name)?;
         let status = world.run_ok(observer, "pcs status")?;
         ensure(!status.stdout.contains("UNSAFE") && !status.stdout.contains("UNCLEAN"), || {
             format!("a fenced node is no risk:\n{}", status.stdout)
@@ -154,30 +151,22 @@ fn lost_node(world: &mut World) -> TestResult {
 }
 
 fn one_of_sixteen(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     world.until_idle(0)?;
     let observer = (home + 1) % world.count();
     let name = world.name(home).to_owned();
     world.crash(home)?;
     world.wait_moved(observer, "one", home)?;
     world.wait_online(observer, 15)?;
-    world.until_output(
-        observer,
-        "pcs stonith history",
-        &[&format!("reboot of {name} successful")],
-    )?;
-    let history = world.expect_output(observer, "pcs stonith history", &[&name])?.stdout;
-    let fenced = history.lines().filter(|line| line.contains("successful")).count();
-    ensure(fenced == 1, || format!("others were fenced, too:\n{history}"))?;
-    world.cluster.reboot(home)?;
-    world.wait_online(observer, 16)?;
+    let history = world.until_fenced(observer, &name)?;
+    let fenced = select(&history, &json!({"outcome": "done"})).len();
+    ensure(fenced == 1, || format!("others were fenced, too: {history}"))?;
+    world.rejoin(home, observer, 16)?;
     world.check_never_active_twice()
 }
 
 fn broken_device(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let (other, name) = (1 - home, world.name(home).to_owned());
     world.expect_failure(
         other,
@@ -186,11 +175,12 @@ fn broken_device(world: &mut World) -> TestResult {
     )?;
     world.power.set_broken(true)?;
     world.crash(home)?;
-    world.until_output(
+    world.until_problem(
         other,
-        "pcs status",
-        &["Failed Fencing Actions", "the power switch does not answer", "must be confirmed off"],
+        Kind::FencingBlocked,
+        &[&name, "the power switch does not answer"],
     )?;
+    world.until_output(other, STATUS, &["Failed Fencing Actions"])?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
     world.expect_failure(
         other,
@@ -204,8 +194,7 @@ fn broken_device(world: &mut World) -> TestResult {
     )?;
     world.wait_started_on(other, "one", other)?;
     world.power.set_broken(false)?;
-    world.cluster.reboot(home)?;
-    world.wait_online(other, 2)?;
+    world.rejoin(home, other, 2)?;
     world.check_never_active_twice()
 }
 
@@ -237,11 +226,7 @@ fn failed_stop(world: &mut World) -> TestResult {
     let home = world.wait_started(0, "one")?;
     let (observer, name) = ((home + 1) % 3, world.name(home).to_owned());
     world.run_ok(observer, &format!("pcs node standby {name}"))?;
-    world.until_output(
-        observer,
-        "pcs stonith history",
-        &[&format!("reboot of {name} successful")],
-    )?;
+    world.until_fenced(observer, &name)?;
     world.wait_moved(observer, "one", home)?;
     // Make the stop fail on a second node. That node must not be fenced automatically, or one
     // broken agent would get one node after another fenced.
@@ -261,22 +246,19 @@ fn failed_stop(world: &mut World) -> TestResult {
 fn cut_cable(world: &mut World) -> TestResult {
     // Give the nodes different fencing delays, or they might fence each other simultaneously.
     world.run_ok(0, "pcs stonith update power pcmk_delay_base='ser1:0s;ser2:2s'")?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     // ser1 is fenced without a delay, so ser2 survives.
     world.wait_started_on(1, "one", 1)?;
     world.wait("the other half to be without power", || Ok(!world.host(0).is_up()))?;
-    world.cluster.reboot(0)?;
-    world.wait_online(1, 2)?;
+    world.rejoin(0, 1, 2)?;
     world.until_idle(1)?;
     world.check_never_active_twice()
 }
 
 fn interface_down(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let observer = (home + 1) % 3;
     world.run_ok(home, "ip link set eth0 down")?;
     world.wait_moved(observer, "one", home)?;
@@ -288,8 +270,7 @@ fn interface_down(world: &mut World) -> TestResult {
 /// reboots must run the resource.
 fn fence_race(world: &mut World) -> TestResult {
     world.power.slow_down(Duration::from_secs(1))?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)?;
     world.host(0).cut(0)?;
     world.wait("a node to be without power", || Ok((0..2).any(|n| !world.host(n).is_up())))?;
@@ -372,8 +353,7 @@ fn fences_itself(world: &mut World) -> TestResult {
 fn device_without_power(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith create board fence_lab on_board=1")?;
     world.run_ok(0, "pcs stonith delete power")?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let (observer, name) = ((home + 1) % 3, world.name(home).to_owned());
     world.until_idle(0)?;
     world.crash(home)?;
@@ -387,11 +367,7 @@ fn device_without_power(world: &mut World) -> TestResult {
     world.run_ok(observer, &format!("pcs stonith level add 1 {name} board"))?;
     world.run_ok(observer, &format!("pcs stonith level add 2 {name} outlets"))?;
     world.wait_moved(observer, "one", home)?;
-    world.until_output(
-        observer,
-        "pcs stonith history",
-        &[&format!("reboot of {name} successful")],
-    )?;
+    world.until_fenced(observer, &name)?;
     world.check_never_active_twice()
 }
 
@@ -429,16 +405,16 @@ fn manual_fencing(world: &mut World) -> TestResult {
     world.wait_online(0, 2)?;
     for (node, line, words) in [
         (1, "stonith_admin --history ser3", &["reboot of ser3 successful", "1 event found"][..]),
-        (1, "pcs status history ser3", &["root asked to fence ser3 (reboot), on ser1 with pcs"]),
         (0, "stonith_admin --last ser3", &["Node ser3 last fenced at: "]),
-        (1, "pcs stonith history", &["reboot of ser3 successful", "power on "]),
+        (1, FENCINGS, &["reboot of ser3 successful"]),
         (0, "crm_mon -1 --fence-history", &["Fencing History:", "reboot of ser3 successful"]),
         (0, "crm_mon --output-as=xml", &["<fence_event action=\"reboot\" target=\"ser3\""]),
     ] {
         world.until_output(node, line, words)?;
     }
-    world.cluster.reboot(2)?;
-    world.wait_online(0, 3)?;
+    let request = json!({"node": "ser3", "action": "reboot", "user": "root", "client": "ser1/pcs"});
+    world.until_events(1, "ser3", &json!([request]))?;
+    world.rejoin(2, 0, 3)?;
     world.power.slow_down(Duration::from_millis(100))?;
     world.expect_failure(0, "pcs stonith fence nosuch", &["unable to fence 'nosuch'"])?;
     // Check that the fencing history survives a restart of all nodes, and that a node that was
@@ -446,17 +422,17 @@ fn manual_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(0, "pcs cluster start --all --wait=60")?;
     for node in 0..3 {
-        world.until_output(
+        world.until_json(
             node,
-            "pcs stonith history",
-            &["reboot of ser3 successful", "power on "],
+            FENCINGS,
+            &json!([{"target": "ser3", "outcome": "done", "devices": ["power"]}]),
         )?;
     }
     world.run_ok(2, "pcs cluster stop")?;
     world.run_ok(0, "pcs stonith history cleanup")?;
     world.run_ok(2, "pcs cluster start --wait=60")?;
     for node in [2, 1, 0] {
-        world.until_output(node, "pcs stonith history", &["No fencing is remembered"])?;
+        world.until_json(node, FENCINGS, &json!([]))?;
     }
     Ok(())
 }
@@ -490,8 +466,7 @@ esac
 "#;
 
 fn other_disks(world: &mut World) -> TestResult {
-    let file = "/usr/sbin/fence_scsi";
-    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{DISK_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.install(0, "/usr/sbin/fence_scsi", DISK_AGENT)?;
     world.run_ok(
         0,
         "pcs stonith create disks fence_scsi devices=/dev/a pcmk_host_list='ser1 ser2'",

@@ -3,6 +3,10 @@
 
 use nix::sys::signal::{Signal, kill};
 
+use serde_json::json;
+
+use crate::json::{ensure_fits, select};
+use crate::problems::{DOCTOR, Kind, check_message};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -29,16 +33,19 @@ fn left_running(world: &mut World) -> TestResult {
     let before = world.journal.entries()?;
     world.expect_output(0, "pcs cluster stop --all 2>&1", &["ser3 leaves one running", REMEDY])?;
     world.run_ok(0, "pcs cluster start ser1 ser2 --wait=60")?;
-    world.until_output(0, "pcs status", &["left one running", REMEDY])?;
+    world.until_problem(0, Kind::LeftRunning, &["ser3", "one"])?;
+    world.expect_output(0, "pcs status", &[REMEDY])?;
     world.until_output(0, "pcs property set maintenance-mode=false 2>&1", &["left one running"])?;
     world.run_ok(0, "pcs resource refresh")?;
     world.until_idle(0)?;
-    world.until_output(1, "pcs resource explain one", &["left it running", REMEDY])?;
+    let left = json!({"resources": [{"cause": {"kind": "left_running", "node": "ser3"}}]});
+    world.until_json(1, "pcs resource explain one", &left)?;
+    world.expect_output(1, "pcs resource explain one", &["left it running", REMEDY])?;
     world.run_ok(0, "pcs cluster start ser3 --wait=60")?;
-    world.until_absent(0, "pcs status", "left one running")?;
+    world.until_no_problem(0, Kind::LeftRunning)?;
     world.until_idle(0)?;
     ensure(world.journal.entries()? == before, || "the resource was touched".to_owned())?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+    world.check_no_fencing(0)?;
 
     world.run_ok(0, "pcs resource unmanage one")?;
     world.run_ok(0, "pcs cluster stop ser3")?;
@@ -60,10 +67,12 @@ fn hung_executor(world: &mut World) -> TestResult {
     }
     world.run_ok(home, "rm /run/test-one")?;
     world.wait("a second start", || Ok(world.journal.count("one", "start end")? == 2))?;
-    let warning = format!("{}: this node's executor (lrmd) did not respond", world.name(home));
-    world.until_output(1 - home, "pcs status", &[&warning])?;
-    world.expect_failure(1 - home, "pcs cluster doctor", &[&warning])?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+    let node = json!({"name": world.name(home)});
+    let killed = json!({"kind": Kind::ExecutorUnavailable, "subject": node, "is_event": true});
+    let status = world.until_json(1 - home, "pcs status", &json!({"problems": [killed]}))?;
+    check_message(select(&status["problems"], &killed)[0], "did not respond")?;
+    ensure_fits(&json!(world.problems(1 - home, DOCTOR)?), &json!([killed]))?;
+    world.check_no_fencing(0)
 }
 
 fn hung_daemon(world: &mut World) -> TestResult {

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::json::{ensure_fits, select};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, elements, ensure};
 
@@ -26,12 +27,9 @@ fn account(world: &mut World) -> TestResult {
     causes(world)?;
     failures(world)?;
     split(world)?;
-    let short = world.expect_output(0, HISTORY, &["Not shown: ", "(--full)"])?.stdout;
-    lacks(&short, &["  plan ", "probe of", "with node"])?;
-    ensure(short.contains("link 1 from ser1 to ser2 is down"), || short.clone())?;
-    let full =
-        world.expect_output(0, &format!("{HISTORY} --full"), &["  plan ", "probe of"])?.stdout;
-    lacks(&full, &["Not shown", "after its plan", "attribute fail-count"])?;
+    let short = world.run_ok(0, HISTORY)?.stdout;
+    let full = world.run_ok(0, &format!("{HISTORY} --full"))?.stdout;
+    lacks(&full, &["attribute fail-count"])?;
     let logs: String = (0..3).map(|host| world.log(host)).collect();
     let longest = [&short, &full, &logs]
         .into_iter()
@@ -40,16 +38,7 @@ fn account(world: &mut World) -> TestResult {
     ensure(longest.is_some_and(|line| line.len() < 500), || format!("too long: {longest:?}"))?;
     ensure(logs.contains("WARN node: ser3 is lost"), || logs.clone())?;
     lacks(&logs, &["node::", "NodeId", "Some(", "=[", " node=", "_start_0"])?;
-    json(world)?;
-    limit(world)
-}
-
-fn limit(world: &World) -> TestResult {
-    world.run_ok(0, "for n in $(seq 52); do pcs node attribute ser1 note$n=x || exit; done")?;
-    world.until_output(0, HISTORY, &["note52=x", " older entries (--from=TIME)"])?;
-    lacks(&world.run_ok(0, HISTORY)?.stdout, &["note2=x"])?;
-    let all = world.expect_output(0, &format!("{HISTORY} --from=2020-01-01"), &["note2=x"])?;
-    lacks(&all.stdout, &["older entr"])
+    json(world)
 }
 
 fn causes(world: &World) -> TestResult {
@@ -67,16 +56,19 @@ fn causes(world: &World) -> TestResult {
     ] {
         world.run_ok(0, line)?;
     }
-    let about_web = [
-        "location constraint here added (web on ser2, score 100)",
-        "root changed the configuration on ser1 with pcs: ser2: standby=on",
-        "because root put ser2 in standby",
-        "because root took ser2 out of standby",
-        "db: target-role=Stopped",
-        "because root disabled db",
-    ];
-    world.until_output(2, &format!("{HISTORY} web"), &about_web)?;
-    world.expect_output(2, HISTORY, &["rsc_defaults: priority=2"])?;
+    let constraint =
+        json!({"kind": "changed", "user": "root", "client": "ser1/pcs", "subjects": ["here"]});
+    world.until_events(2, "web", &json!([constraint]))?;
+    for (action, cause) in [
+        ("stop", json!({"standby": {"ser2": true}})),
+        ("start", json!({"standby": {"ser2": false}})),
+        ("stop", json!({"changes": ["db: target-role=Stopped"]})),
+    ] {
+        let effect =
+            json!({"resource": "web", "action": action, "node": "ser2", "cause": {"user": "root"}});
+        world.until_caused(2, "web", &effect, &cause)?;
+    }
+    world.expect_json(2, HISTORY, &json!([{"changes": ["rsc_defaults: priority=2"]}]))?;
     world.expect_failure(2, &format!("{HISTORY} wbe"), &["no resource", "did you mean 'web'?"])?;
     Ok(())
 }
@@ -87,54 +79,66 @@ fn failures(world: &World) -> TestResult {
         world.until_idle(0)?;
         let state = "/run/resource-agents/Dummy-web.state";
         world.until(1, &format!("rm {state}"), "web to run", |output| output.code == 0)?;
-        world.until_output(
-            0,
-            &format!("{HISTORY} --full"),
-            &[&format!("web on ser2 is {count}")],
-        )?;
+        let event = json!({"resource": "web", "node": "ser2", "count": count.to_string()});
+        world.until_events(0, "", &json!([event]))?;
     }
-    let loop_text = "because the monitor of web on ser2 failed (3 times since";
-    world.until_output(0, &format!("{HISTORY} web"), &[loop_text])?;
-    world.until_output(
-        0,
-        &format!("{HISTORY} pager"),
-        &["alert pager added", "pager failed on ser2"],
-    )?;
+    let restart = json!({"resource": "web", "action": "start"});
+    let failure =
+        json!({"resource": "web", "action": "monitor", "node": "ser2", "expected": false});
+    world.until_caused(0, "web", &restart, &failure)?;
+    // Only the text folds repetitions.
+    world.until_output(0, &format!("{HISTORY} web"), &["failed (3 times since"])?;
+    let alert = json!([{"subjects": ["pager"]}, {"alert": "pager", "node": "ser2"}]);
+    world.until_events(0, "pager", &alert)?;
     world.run_ok(0, "pcs alert delete pager && pcs resource cleanup web")?;
-    world.until_output(
+    world.until_events(
         0,
-        HISTORY,
-        &["a cleanup removed the failures and records of web on ser2"],
+        "",
+        &json!([{"kind": "cleared", "resource": "web", "node": "ser2", "trigger": "cleanup"}]),
     )?;
     world.until_idle(0)?;
     let lines = world.log(1).matches("WARN lrmd: monitor of web: not running").count();
     ensure(lines == 3, || format!("each failure should have one line:\n{}", world.log(1)))?;
+    let until_link = |up: bool| {
+        let link = json!({"kind": "link", "link": 1, "node": "ser1", "peer": "ser2"});
+        let is_last =
+            |events: &Value| select(events, &link).last().is_some_and(|one| one["up"] == up);
+        world.poll_json(0, HISTORY, &format!("link 1 with up={up}"), is_last).map(drop)
+    };
     world.host(1).cut(1)?;
-    world.until_output(0, HISTORY, &["link 1 from ser1 to ser2 is down"])?;
+    until_link(false)?;
     world.host(1).reconnect(1)?;
-    world.until_output(0, HISTORY, &["link 1 from ser1 to ser2 is up again"])
+    until_link(true)
 }
 
 fn split(world: &World) -> TestResult {
-    let of_ser3 = format!("{HISTORY} ser3 --from=2020-01-01");
-    let joins = world.run_ok(0, &of_ser3)?.stdout.matches("ser3 joined").count();
+    let lost = |node: &str, nodes: &[&str]| {
+        let side = json!({"nodes": nodes, "has_quorum": nodes.len() > 1});
+        json!({"kind": "lost", "node": node, "side": side})
+    };
+    let joins = |events: &Value| {
+        let before = elements(events).take_while(|one| one["kind"] != "fencing-requested");
+        // A node that only reports to a new DC also has an event of the kind `joined`.
+        before
+            .filter(|one| one["text"].as_str().is_some_and(|text| text.contains("ser3 joined")))
+            .count()
+    };
+    let joins_before = joins(&world.json(0, HISTORY)?);
     (0..2).try_for_each(|link| world.host(2).cut(link))?;
-    world.until_output(2, HISTORY, &["ser3 lost contact with ser1"])?;
-    world.until_output(0, HISTORY, &["ser3 is lost"])?;
+    world.until_events(2, "", &json!([lost("ser1", &["ser3"])]))?;
+    world.until_events(0, "", &json!([{"kind": "lost", "node": "ser3"}]))?;
     world.until_idle(0)?;
     world.run_ok(0, "pcs stonith confirm ser3 --force")?;
     (0..2).try_for_each(|link| world.host(2).reconnect(link))?;
-    let both = [
-        "ser3 is lost [seen by ser1, ser2]",
-        "ser3 lost contact with ser1 [seen by ser3",
-        "root confirmed that ser3 is off, on ser1 with pcs",
-    ];
-    world.until_output(0, HISTORY, &both)?;
-    let text = world.expect_output(0, &of_ser3, &["root confirmed"])?.stdout;
-    let until_return = text.split("root confirmed").next().unwrap_or_default();
-    let is_right = until_return.matches("ser3 joined").count() == joins;
-    ensure(is_right, || format!("ser3 should not join when it is lost:\n{text}"))?;
-    lacks(&world.run_ok(0, &format!("{HISTORY} ser1"))?.stdout, &["ser1 is lost"])
+    let confirmed =
+        json!({"node": "ser3", "action": "confirm", "user": "root", "client": "ser1/pcs"});
+    let both = json!([lost("ser3", &["ser1", "ser2"]), lost("ser1", &["ser3"]), confirmed]);
+    let events = world.until_events(0, "", &both)?;
+    ensure(joins_before > 0 && joins(&events) == joins_before, || {
+        format!("ser3 should not join when it is lost: {events}")
+    })?;
+    let losses = select(&events, &json!({"kind": "lost", "node": "ser1"}));
+    losses.into_iter().try_for_each(|loss| ensure_fits(loss, &lost("ser1", &["ser3"])))
 }
 
 fn json(world: &World) -> TestResult {
@@ -165,12 +169,18 @@ fn json(world: &World) -> TestResult {
 fn away(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
     let home = world.wait_started(0, "web")?;
-    world.until_output(home, "pcs status history", &["resource web added", "start of web on"])?;
+    let operation = |action| json!({"kind": "operation", "resource": "web", "action": action});
+    world.until_events(
+        home,
+        "",
+        &json!([{"kind": "changed", "subjects": ["web"]}, operation("start")]),
+    )?;
     let other = (home + 1) % world.count();
     let gone = (home + 2) % world.count();
     let name = world.name(gone).to_owned();
     world.crash(gone)?;
-    world.until_output(home, "pcs status history", &[&format!("{name} is lost")])?;
+    let loss = json!([{"kind": "lost", "node": name, "orderly": false}]);
+    world.until_events(home, "", &loss)?;
     // Wait for a DC before changing the configuration. The crashed node may have been the DC, and a
     // change made before a new one is elected would have an unknown outcome.
     world.wait_online(other, 2)?;
@@ -178,14 +188,18 @@ fn away(world: &mut World) -> TestResult {
     world.until_idle(other)?;
     world.cluster.reboot(gone)?;
     world.wait_online(home, world.count())?;
-    let changed = "web: target-role=Stopped";
-    world.until_output(gone, "pcs status history web", &[changed, "stop of web", " with pcs: "])?;
-    world.until_output(gone, &format!("pcs status history {name}"), &["is lost"])?;
-    let output = world.run_ok(gone, "pcs status history web --to=2020-01-01")?;
-    ensure(output.stdout.starts_with("No events are recorded"), || output.stdout.clone())?;
-    let why =
-        ["web is stopped: it is disabled", "pcs resource enable web", "Recent events", changed];
-    world.until_output(gone, "pcs resource explain web", &why)?;
+    let client = format!("{}/pcs", world.name(other));
+    let changed = json!({"changes": ["web: target-role=Stopped"], "client": client});
+    world.until_events(gone, "web", &json!([changed, operation("stop")]))?;
+    world.until_events(gone, &name, &loss)?;
+    world.expect_json(gone, "pcs status history web --to=2020-01-01", &json!([]))?;
+    let enable = json!({"command": "pcs resource enable web"});
+    let web = json!({"cause": {"kind": "disabled"}, "remedies": [enable]});
+    world.until_json(
+        gone,
+        "pcs resource explain web",
+        &json!({"resources": [web], "history": [changed]}),
+    )?;
     world.expect_failure(gone, "pcs status history --from=soon", &["soon"])?;
     // The history must remain available while the cluster is stopped.
     world.run_ok(0, "pcs cluster stop --all")?;

@@ -4,7 +4,11 @@
 use lab::cluster::PASSWORD;
 use lab::pcsd_client::PcsdClient;
 
+use serde_json::{Value, json};
+
+use crate::json::{select, string};
 use crate::needs::PYTHON;
+use crate::problems::{DOCTOR, Kind, STATUS, check_message, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -51,12 +55,25 @@ fn prepare(world: &World, table: &str) -> TestResult {
     Ok(())
 }
 
+const EXPLAIN: &str = "pcs resource explain fs";
+
 fn join_all(world: &World) -> TestResult {
     for host in 0..world.count() {
         world.run_ok(host, &format!("setsid -f {JOIN} >/run/lockspaces.log 2>&1"))?;
     }
-    let running = ["* web: running; members: ser1, ser2, ser3", "Started: [ ser1 ser2 ser3 ]"];
-    world.until_output(0, "pcs status", &running)
+    until_running(world, 0, &["ser1", "ser2", "ser3"])?;
+    world.until_output(0, STATUS, &["Started: [ ser1 ser2 ser3 ]"])
+}
+
+/// Waits until a host sees the lockspace running with exactly these members.
+fn until_running(world: &World, host: usize, nodes: &[&str]) -> TestResult {
+    let members: Vec<_> =
+        nodes.iter().map(|node| json!({"node": node, "state": "running"})).collect();
+    let is_running = |status: &Value| {
+        let web = &status["lockspaces"][0];
+        web["name"] == "web" && web["state"] == "running" && web["members"] == json!(members)
+    };
+    world.poll_json(host, STATUS, &format!("a lockspace on {nodes:?}"), is_running).map(drop)
 }
 
 /// Starts the file system `fs`, and lets all hosts join its lockspace `web`.
@@ -72,37 +89,54 @@ fn mount_after_mistakes(world: &World) -> TestResult {
     let mismatch = ["made for the cluster 'other'", "tunegfs2 -o locktable=mycluster:web"];
     world.expect_failure(0, CREATE, &mismatch)?;
     world.run_ok(0, &format!("{CREATE} --force"))?;
-    world.until_output(1, "pcs resource explain fs", &mismatch)?;
+    check_remedy(
+        &world.until_reported(1, EXPLAIN, Kind::FileSystemMismatch, &["fs", "other"])?,
+        "tunegfs2 -o locktable=mycluster:web /run/disk",
+    )?;
     world.until_idle(0)?;
 
     world.run_ok(0, "pcs property set stonith-enabled=false")?;
     world.expect_failure(0, JOIN, &["refused"])?;
-    let refusal = "ser1: joining lockspace web was refused: fencing is switched off";
-    world.until_output(1, "pcs resource explain fs", &[refusal])?;
+    let refusal = world.until_reported(1, EXPLAIN, Kind::LockspaceRefused, &["ser1", "web"])?;
+    check_message(&refusal, "was refused")?;
+    check_remedy(&refusal, "pcs property set stonith-enabled=true")?;
 
     for host in 0..world.count() {
         world.run_ok(host, &make_file_system("mycluster:web"))?;
     }
     world.run_ok(0, "pcs property set stonith-enabled=true && pcs resource cleanup fs")?;
     join_all(world)?;
-    world.until_absent(1, "pcs status", refusal)
+    world.until_no_problem(1, Kind::LockspaceRefused)
 }
 
 fn pause(world: &mut World) -> TestResult {
     mount_after_mistakes(world)?;
-    let doctor = ["fs needs dlm_controld", "no-quorum-policy=freeze"];
-    world.expect_output(0, "pcs cluster doctor || true", &doctor)?;
+    check_message(
+        &world.expect_reported(0, DOCTOR, Kind::SharedStorageDependency, &["fs"])?,
+        "dlm_controld",
+    )?;
+    let policy = world.expect_reported(0, DOCTOR, Kind::SharedStorageSetting, &["stop"])?;
+    check_remedy(&policy, "pcs property set no-quorum-policy=freeze")?;
 
     world.power.set_broken(true)?;
     world.crash(2)?;
-    let cause = "locking in lockspace web is paused until the lost node ser3 is confirmed off: its \
-                 fencing has failed";
-    let line = "* web: paused until ser3 is confirmed off; members: ser1, ser2, ser3 (lost)";
+    let kind = Kind::LockspaceAwaitsFencing;
+    let status = json!({
+        "problems": [{"kind": kind, "remedy": {"command": "pcs stonith confirm ser3"}}],
+        "lockspaces": [{
+            "state": "awaits_fencing",
+            "members": [{"node": "ser1"}, {"node": "ser2"}, {"node": "ser3", "state": "lost"}],
+            "awaited": [{"node": "ser3", "fencing": "failed"}],
+        }],
+    });
     for host in [0, 1] {
-        world.until_output(host, "pcs status", &[cause, line, "pcs stonith confirm ser3"])?;
+        world.until_json(host, STATUS, &status)?;
     }
-    let paused = "locking in lockspace web is paused until ser3 is confirmed off";
-    world.expect_output(0, "pcs resource explain fs", &[cause, paused])?;
+    let paused = json!({"change": "paused", "lockspaces": ["web"], "nodes": ["ser3"]});
+    world.expect_json(0, EXPLAIN, &json!({"history": [paused]}))?;
+    let problem = world.expect_reported(0, EXPLAIN, kind, &["ser3", "web"])?;
+    // The reason in parentheses changes with each attempt to fence.
+    let cause = string(&problem["message"])?.split(" (").next().unwrap_or_default();
     let client = PcsdClient::new(&world.cluster, 1)?;
     let cookie = client.log_in("hacluster", PASSWORD)?;
     let form = format!("username=hacluster&password={PASSWORD}");
@@ -120,11 +154,12 @@ fn pause(world: &mut World) -> TestResult {
     }
 
     world.run_ok(0, "pcs stonith confirm ser3 --force")?;
-    world.until_output(1, "pcs status", &["* web: running; members: ser1, ser2\n"])?;
-    world.until_absent(1, "pcs status", "locking in")?;
-    let resumed = "locking in lockspace web has resumed after a pause of";
-    world.until_output(1, "pcs status history web", &[resumed, "removed from lockspace web"])?;
-    let history = world.run_ok(1, "pcs status history --full")?.stdout;
-    let is_once = |event: &&str| history.matches(event).count() == 1;
-    ensure([paused, resumed].iter().all(is_once), || history.clone())
+    until_running(world, 1, &["ser1", "ser2"])?;
+    world.until_no_problem(1, kind)?;
+    let resumed = json!({"change": "resumed", "lockspaces": ["web"]});
+    world.until_events(1, "web", &json!([resumed, {"change": "expelled", "nodes": ["ser3"]}]))?;
+    let history = world.json(1, "pcs status history")?;
+    ensure([paused, resumed].iter().all(|event| select(&history, event).len() == 1), || {
+        history.to_string()
+    })
 }

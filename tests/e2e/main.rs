@@ -41,6 +41,7 @@ mod hosts_steps;
 mod https;
 mod imported;
 mod isolation;
+mod json;
 mod keepalived;
 mod large;
 mod lockspaces;
@@ -277,7 +278,7 @@ fn show_slowest() {
     }
 }
 
-fn checks_without_hosts() -> [Trial; 3] {
+fn checks_without_hosts() -> [Trial; 4] {
     let check = Trial::test("the_journal_notices_what_is_active_twice", || {
         lab::journal::self_test().map_err(|error| Failed::from(error.to_string()))
     });
@@ -294,7 +295,10 @@ fn checks_without_hosts() -> [Trial; 3] {
     let documented = Trial::test("differences_from_keepalived_are_documented", || {
         keepalived::check_documentation().map_err(|error| Failed::from(error.0))
     });
-    [check, complete, documented]
+    let patterns = Trial::test("a_json_pattern_rejects_missing_parts", || {
+        json::check_patterns().map_err(|error| Failed::from(error.0))
+    });
+    [check, complete, documented, patterns]
 }
 
 /// Runs one test in a child process inside new Linux namespaces. The failure message is passed back

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use crate::problems::Kind;
+use serde_json::json;
+
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -113,10 +115,14 @@ fn changed_apart(world: &mut World) -> TestResult {
     for half in [0, 1] {
         world.wait_online(half, 2)?;
         world.until_idle(half)?;
-        let status = world.run_ok(half, "pcs status")?;
-        ensure(!status.stdout.contains("apart from each other"), || status.stdout.clone())?;
-        let healed = ["a split has ended", "stop of shared on", "because it ran on both nodes"];
-        world.until_output(half, "pcs status history shared", &healed)?;
+        world.expect_unreported(half, STATUS, Kind::ConfigurationDiverged, &[])?;
+        let healed = json!({"kind": "split-healed", "resources": ["shared"]});
+        world.until_caused(
+            half,
+            "shared",
+            &json!({"resource": "shared", "action": "stop"}),
+            &healed,
+        )?;
     }
     world.host(0).cut(0)?;
     for half in [0, 1] {
@@ -180,8 +186,7 @@ fn hanging_agent(world: &mut World) -> TestResult {
 
 /// Tests reloading a `corosync.conf` whose host names cannot be resolved.
 fn names_not_found(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let begun = world.journal.length()?;
     let other = world.name((home + 1) % 3).to_owned();
     world.run_ok(home, &format!("mv /etc/hosts /etc/hosts-away && ! getent hosts {other}"))?;

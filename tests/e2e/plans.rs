@@ -1,5 +1,9 @@
 //! Tests that `--plan` agrees with what the real command then does.
 
+use serde_json::{Value, json};
+
+use crate::json::{action, ensure_fits, plan_with, select};
+use crate::problems::{DOCTOR, Kind, check_message, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -13,7 +17,6 @@ pub(crate) const TESTS: &[Scenario] = &[
 ];
 
 const FENCE: &str = "pcs stonith fence ser3 --plan";
-const DOCTOR: &str = "pcs cluster doctor";
 
 /// A wrapper around `fence_lab` that fails for the plug named `nope`. Its metadata omits the
 /// actions that match the pattern in `/run/hidden-actions`.
@@ -25,14 +28,6 @@ case "$* $input" in
 *) echo "$input" | /usr/sbin/fence_lab;;
 esac
 "#;
-
-/// Checks that the output of a command contains all of `wanted` and none of `unwanted`.
-fn expect(world: &World, command: &str, wanted: &[&str], unwanted: &[&str]) -> TestResult {
-    let text = world.run(0, command)?.combined();
-    let is_right = wanted.iter().all(|one| text.contains(one))
-        && !unwanted.iter().any(|one| text.contains(one));
-    ensure(is_right, || format!("{command} needs {wanted:?} without {unwanted:?}:\n{text}"))
-}
 
 fn start_on_ser3(world: &World, id: &str, definition: &str) -> TestResult {
     world.run_ok(0, &format!("pcs resource create {id} {definition} --disabled"))?;
@@ -58,16 +53,18 @@ fn missing_agent(world: &World) -> TestResult {
     start_on_ser3(world, "nx", "ocf:test:own")?;
     let plan = "pcs node standby ser3 --plan";
     world.run_ok(0, &format!("mv {directory}/own /run/own"))?;
-    expect(world, plan, &["Move nx (ser3 -> ser2)"], &["does not have"])?;
+    world.expect_json(0, plan, &plan_with(&[action("Move", "nx", Some("ser3 -> ser2"))]))?;
+    world.expect_unreported(0, plan, Kind::AgentMissing, &[])?;
     world.run_ok(1, &format!("rm {directory}/own"))?;
-    let warning = "ser2 does not have the agent ocf:test:own, so nx cannot start there";
-    world.until_output(0, plan, &[warning])?;
+    check_message(
+        &world.until_reported(0, plan, Kind::AgentMissing, &["ser2", "ocf:test:own", "nx"])?,
+        "cannot start there",
+    )?;
     world.run_ok(0, "pcs resource delete nx").map(drop)
 }
 
 fn unknown_plug(world: &World) -> TestResult {
-    let file = "/usr/sbin/fence_strict";
-    world.run_ok(0, &format!("cat >{file} <<'AGENT'\n{STRICT_AGENT}AGENT\nchmod 755 {file}"))?;
+    world.install(0, "/usr/sbin/fence_strict", STRICT_AGENT)?;
     let hide = |actions: &str| world.run_ok(0, &format!("echo '{actions}' >/run/hidden-actions"));
     hide("none")?;
     world.run_ok(
@@ -76,51 +73,79 @@ fn unknown_plug(world: &World) -> TestResult {
     )?;
     world.run_ok(0, "pcs stonith delete power")?;
     world.wait_started(0, "pdu")?;
-    let unlisted =
-        "the fencing of ser3 may fail, because the fence device pdu has no target named 'nope'";
-    expect(world, DOCTOR, &[unlisted], &["fencing of ser2"])?;
-    expect(world, FENCE, &[unlisted], &[])?;
-    let unprivileged = format!("CIB_user=nobody {DOCTOR}");
-    expect(world, &unprivileged, &["Notice: the fencing of ser3", "was not checked"], &[])?;
+    let kind = Kind::FencingUnverified;
+    let only_ser3 = |quote| {
+        world.expect_reported(0, DOCTOR, kind, &["ser3", "pdu", quote])?;
+        world.expect_unreported(0, DOCTOR, kind, &["ser2"])
+    };
+    only_ser3("nope")?;
+    world.expect_reported(0, FENCE, kind, &["ser3", "pdu", "nope"])?;
+    let unchecked =
+        world.expect_reported(0, &format!("CIB_user=nobody {DOCTOR}"), kind, &["ser3"])?;
+    ensure_fits(&unchecked, &json!({"severity": "notice"}))?;
     hide("status")?;
-    expect(world, DOCTOR, &[unlisted], &["fencing of ser2"])?;
+    only_ser3("nope")?;
     hide("list")?;
-    expect(world, DOCTOR, &["fencing of ser3", "no such outlet"], &["fencing of ser2"])?;
+    only_ser3("no such outlet")?;
     hide("list|status")?;
-    expect(world, DOCTOR, &[], &["may fail"])?;
+    world.expect_unreported(0, DOCTOR, kind, &[])?;
     world.power.set_broken(true)?;
-    expect(world, DOCTOR, &["* the fencing of ser2 may fail", "switch does not answer"], &[])?;
+    let failed = world.expect_reported(0, DOCTOR, kind, &["ser2", "switch does not answer"])?;
+    ensure_fits(&failed, &json!({"severity": "warning", "subject": {"name": "ser2"}}))?;
     Ok(world.power.set_broken(false)?)
 }
 
 fn failed_stop(world: &World) -> TestResult {
     start_on_ser3(world, "web", "ocf:test:journal stop_fails=1 op stop on-fail=block")?;
     let plan = "pcs cluster stop ser3 --plan";
-    expect(world, plan, &["Move web"], &["cannot leave"])?;
+    world.expect_json(0, plan, &plan_with(&[action("Move", "web", None)]))?;
+    world.expect_unreported(0, plan, Kind::LeaveBlocked, &[])?;
     world.run_ok(0, "pcs resource disable web")?;
-    world.until_output(0, "pcs status", &["web is blocked"])?;
-    let problem = "ser3 cannot leave: web could not be stopped there";
-    expect(world, plan, &[problem, "pcs resource cleanup web"], &[])?;
-    expect(world, "pcs cluster stop ser2 --plan", &[], &["cannot leave"])?;
+    world.until_problem(0, Kind::ResourceBlocked, &["web"])?;
+    let blocked = world.expect_reported(0, plan, Kind::LeaveBlocked, &["ser3", "web"])?;
+    check_remedy(&blocked, "pcs resource cleanup web")?;
+    world.expect_unreported(0, "pcs cluster stop ser2 --plan", Kind::LeaveBlocked, &[])?;
     world.run(0, "timeout 2 pcs cluster stop ser3")?;
-    world.until_output(0, "pcs status", &[problem])
+    world.until_problem(0, Kind::LeaveBlocked, &["ser3", "web"]).map(drop)
+}
+
+/// Checks that a plan has exactly one fencing, which is possible, and does not repeat the
+/// scheduler's remarks on a lost node. Returns the step.
+fn expect_fencing(world: &World, line: &str, verb: &str) -> TestResult<Value> {
+    let fencing = json!({"verb": verb, "subject": "ser3", "blocked": false});
+    let plan = world.expect_json(0, line, &plan_with(&[fencing]))?;
+    let step = &plan["steps"][0];
+    let count = select(&step["actions"], &json!({"subject": "ser3"})).len();
+    let text = plan.to_string();
+    let is_stale =
+        ["unclean", "peer is no longer", "COMPROMISED"].iter().any(|one| text.contains(one));
+    ensure(count == 1 && !is_stale, || text)?;
+    Ok(step.clone())
 }
 
 fn requested_fencing(world: &mut World) -> TestResult {
     start_on_ser3(world, "web", "ocf:test:journal")?;
-    let fence = "Fence (reboot) ser3, because: requested by an operator";
-    let stale = ["unclean", "peer is no longer", "is not possible now", "COMPROMISED"];
-    expect(world, FENCE, &[fence, "Move web"], &stale)?;
-    expect(world, &format!("{FENCE} --off"), &["Fence (off) ser3"], &["(reboot)"])?;
+    let reboot = || expect_fencing(world, FENCE, "Fence (reboot)");
+    let recovery = |verb| json!({"actions": [{"verb": verb, "subject": "web", "blocked": false}]});
+    ensure_fits(&reboot()?, &recovery("Move"))?;
+    expect_fencing(world, &format!("{FENCE} --off"), "Fence (off)")?;
     world.run_ok(0, "pcs property set stonith-enabled=false --force")?;
-    expect(world, FENCE, &[fence, "Start web"], &stale)?;
+    ensure_fits(&reboot()?, &recovery("Start"))?;
     world.run_ok(0, "pcs property set stonith-enabled=true maintenance-mode=true")?;
-    expect(world, FENCE, &[fence, "would end with ser3 and not be recovered"], &stale)?;
+    // No problem corresponds to this warning.
+    ensure_fits(
+        &reboot()?,
+        &json!({"warnings": ["web would end with ser3 and not be recovered"]}),
+    )?;
     world.run_ok(0, "pcs stonith update power pcmk_host_list=ser1,ser2")?;
-    expect(world, FENCE, &["fencing ser3 would fail"], &[fence, "no fencing device is"])?;
+    let failure =
+        json!({"steps": [{"actions": []}], "problems": [{"kind": Kind::NodeUnfenceable}]});
+    let plan = world.expect_json(0, FENCE, &failure)?.to_string();
+    ensure(!plan.contains("no fencing device is"), || plan.clone())?;
     world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;
     world.run_ok(0, "pcs property set maintenance-mode=false && pcs cluster stop ser2")?;
     world.wait_online(0, 2)?;
-    expect(world, FENCE, &[fence, "the remaining nodes have no quorum"], &stale[..2])?;
+    reboot()?;
+    check_message(&world.expect_reported(0, FENCE, Kind::QuorumLoss, &[])?, "have no quorum")?;
     world.expect_output(0, "pcs stonith fence ser3", &["fenced"]).map(drop)
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::needs::NFTABLES;
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::web_access::User;
 use crate::world::{TestResult, World, ensure, pause};
@@ -63,8 +63,7 @@ pub(crate) const TESTS: &[Scenario] = &[
 const GIVEN_UP: &str = "changes that only the missing nodes have are given up";
 
 fn both_off(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)?;
     for number in [0, 1] {
         world.crash(number)?;
@@ -80,8 +79,7 @@ fn both_off(world: &mut World) -> TestResult {
     )?;
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
-    world.cluster.reboot(1)?;
-    world.wait_online(0, 2)?;
+    world.rejoin(1, 0, 2)?;
     world.check_never_active_twice()
 }
 
@@ -269,8 +267,7 @@ fn missed_link(world: &mut World) -> TestResult {
     world.run_ok(1, "pcs cluster stop")?;
     world.crash(1)?;
     world.expect_failure(0, update, &["'ser2'. A node that misses this change"])?;
-    world.cluster.reboot(1)?;
-    world.wait_online(0, 2)?;
+    world.rejoin(1, 0, 2)?;
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(0, update)?;
     world.run_ok(0, "pcs cluster start --all --wait=60")?;
@@ -299,8 +296,7 @@ fn restored_locally(world: &mut World) -> TestResult {
 }
 
 fn nobody_to_ask(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)?;
     for number in [0, 1] {
         world.crash(number)?;
@@ -323,15 +319,13 @@ fn nobody_to_ask(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", 0)?;
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.power.set_broken(false)?;
-    world.cluster.reboot(1)?;
-    world.wait_online(0, 2)?;
+    world.rejoin(1, 0, 2)?;
     world.check_never_active_twice()
 }
 
 fn other_half(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs property set stonith-max-attempts=1")?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     let (left, name) = (1 - home, world.name(home).to_owned());
     // Delay the fencing of the node that should survive. Otherwise the disconnected node would
     // fence it as soon as the power switch works again.
@@ -370,8 +364,7 @@ fn cut_off(world: &mut World) -> TestResult {
 }
 
 fn lost_for_ever(world: &mut World) -> TestResult {
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    world.wait_started(0, "one")?;
+    world.start_resource("one")?;
     world.until_idle(0)?;
     for number in [1, 2] {
         world.crash(number)?;
@@ -391,8 +384,7 @@ fn lost_for_ever(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create two ocf:test:journal")?;
     world.run_ok(0, "pcs cluster node remove ser3 --skip-offline")?;
     // Reboot a node that was assumed to be lost for good. It must adopt the current configuration.
-    world.cluster.reboot(1)?;
-    world.wait_online(0, 2)?;
+    world.rejoin(1, 0, 2)?;
     world.until_output(1, "pcs resource config", &["two"])?;
     world.check_never_active_twice()
 }
@@ -417,7 +409,7 @@ fn half_removed(world: &mut World) -> TestResult {
 }
 
 fn two_burnt(world: &mut World) -> TestResult {
-    const DECIDED: &str = "maintenance-mode=true was decided without quorum";
+    const DECIDED: Kind = Kind::ChangeWithoutQuorum;
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.run_ok(0, "pcs constraint location one prefers ser1")?;
     world.wait_started_on(0, "one", 0)?;
@@ -435,16 +427,21 @@ fn two_burnt(world: &mut World) -> TestResult {
         "pcs property set maintenance-mode=true --force",
         &["There is no quorum"],
     )?;
-    world.until_output(0, "pcs status", &["Resource management is DISABLED", DECIDED])?;
+    world.until_problem(0, DECIDED, &["maintenance-mode=true"])?;
+    world.until_output(0, STATUS, &["Resource management is DISABLED"])?;
     // Start a resource manually, as an operator would. The cluster must not stop it.
     world.run_ok(0, "pcs resource debug-start one")?;
     world.host(0).kill(&World::role("node"))?;
-    world.until_output(0, "pcs status", &["WITHOUT quorum", DECIDED])?;
+    world.until_json(
+        0,
+        STATUS,
+        &json!({"problems": [{"kind": Kind::NoQuorum}, {"kind": DECIDED}]}),
+    )?;
     for number in [1, 2] {
         world.cluster.reboot(number)?;
     }
     world.wait_online(0, 3)?;
-    world.until_absent(0, "pcs status", DECIDED)?;
+    world.until_no_problem(0, DECIDED)?;
     world.until_output(1, "pcs property config", &["maintenance-mode=true"])?;
     world.until_idle(0)?;
     ensure(world.journal.count("one", "stop end")? == stops, || "it was stopped".to_owned())?;

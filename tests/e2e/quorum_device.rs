@@ -3,7 +3,11 @@
 
 use lab::qnetd::Qnetd;
 
+use serde_json::{Value, json};
+
+use crate::json::select;
 use crate::needs::{Need, QNETD};
+use crate::problems::{DOCTOR, Kind, STATUS, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::steps::{Step, execute, exits_with, fails, succeeds};
 use crate::world::{TestResult, World, ensure};
@@ -40,8 +44,7 @@ fn commands(world: &mut World) -> TestResult {
     [ADD, SHOW, REFUSED_UPDATES, UPDATE, NODES, REMOVE]
         .iter()
         .try_for_each(|steps| execute(world, steps))?;
-    let history = world.expect_output(0, "pcs status history web", &["start"])?.combined();
-    ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))?;
+    check_never_stopped(world, 0)?;
     execute(world, STOPPED)
 }
 
@@ -84,10 +87,33 @@ fn step_by_step(world: &mut World) -> TestResult {
 const CONF: &str = "cat /etc/corosync/corosync.conf";
 const CERTIFICATES: &str = "ls /etc/corosync/qdevice/net/nssdb";
 const VOTES: &str = "The quorum device at ser3:5403 votes.";
-const GRANTED: &str = "TLS): votes for this partition";
+
+fn check_never_stopped(world: &World, host: usize) -> TestResult {
+    let operation = |action| json!({"kind": "operation", "resource": "web", "action": action});
+    let events = world.expect_json(host, "pcs status history web", &json!([operation("start")]))?;
+    ensure(select(&events, &operation("stop")).is_empty(), || {
+        format!("a change has stopped the resource: {events}")
+    })
+}
+
+fn until_device(world: &World, host: usize, device: &Value) -> TestResult {
+    world.until_json(host, STATUS, &json!({"quorum_device": device})).map(drop)
+}
+
+/// Waits until the device votes for the partition of a host, over TLS.
+fn granted<const HOST: usize>(world: &World) -> TestResult {
+    until_device(world, HOST, &json!({"vote": "Granted", "tls_active": true}))
+}
+
+/// Waits until `pcs cluster doctor` reports a problem of this kind with this remedy.
+fn advises(world: &World, kind: Kind, command: &str) -> TestResult {
+    let finding = json!([{"kind": kind, "remedy_details": {"command": command}}]);
+    world.until_json(0, DOCTOR, &finding).map(drop)
+}
 
 const ADD: &[Step] = &[
-    fails(0, "pcs cluster doctor", &["both have quorum", "pcs quorum device add"]),
+    fails(0, DOCTOR, &["pcs quorum device add"])
+        .then_check(|world| world.expect_reported(0, DOCTOR, Kind::EvenVotes, &[]).map(drop)),
     fails(
         0,
         "pcs quorum device add model net host=ser3 algorithm=ffsplit",
@@ -130,8 +156,10 @@ const ADD: &[Step] = &[
 ];
 
 const SHOW: &[Step] = &[
-    succeeds(1, "pcs status", &["Quorum Device:\n  * ser3:5403 (ffsplit, 1 vote, TLS): votes for"]),
-    succeeds(1, "pcs status --output-format=json", &["\"quorum_device\": {", "\"Granted\""]),
+    succeeds(1, STATUS, &["ser3:5403"]).then_check(|world| {
+        let device = json!({"host": "ser3", "port": 5403, "algorithm": "FiftyFifty", "votes": 1});
+        until_device(world, 1, &device).and_then(|()| granted::<1>(world))
+    }),
     succeeds(
         1,
         "pcs quorum status",
@@ -146,24 +174,21 @@ const SHOW: &[Step] = &[
     ),
     fails(2, "pcs qdevice stop net", &["used by cluster(s): 'shop'"]),
     fails(2, "pcs qdevice destroy net", &["used by cluster(s): 'shop'"]),
-    fails(0, "pcs cluster doctor", &["fencing is off"]).then_absent(
-        0,
-        "pcs cluster doctor",
-        "quorum",
-    ),
-    succeeds(2, "pcs qdevice kill net", &[]).then(
-        1,
-        "pcs status",
-        &["not connected: it refuses the connection", "gives no vote", "partition with quorum"],
-    ),
-    fails(0, "pcs cluster doctor", &["gives no vote", "without the quorum device, the next loss"]),
+    fails(0, "pcs cluster doctor", &[]).then_absent(0, "pcs cluster doctor", "quorum"),
+    succeeds(2, "pcs qdevice kill net", &[]).then_check(|world| {
+        until_device(world, 1, &json!({"failure": "Refused"}))?;
+        world.until_problem(1, Kind::QuorumDeviceUnreachable, &[])?;
+        world.until_output(1, STATUS, &["partition with quorum"])?;
+        world.expect_reported(0, DOCTOR, Kind::QuorumDeviceUnreachable, &[])?;
+        world.expect_reported(0, DOCTOR, Kind::NoRedundancy, &[]).map(drop)
+    }),
     succeeds(0, "pcs cluster stop ser2", &[]).then(
         0,
         "pcs status",
         &["OFFLINE: [ ser2 ]", "partition with quorum"],
     ),
     succeeds(0, "pcs cluster start ser2 --wait=90", &[]),
-    succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
+    succeeds(2, "pcs qdevice start net", &[]).then_check(granted::<0>),
 ];
 
 /// The server gets stricter options for these steps. No step changes a node.
@@ -190,7 +215,7 @@ const REFUSED_UPDATES: &[Step] = &[
     // A device that is down does not block a change of its settings.
     succeeds(2, "pcs qdevice stop net --force", &[]),
     succeeds(0, "pcs quorum device update timeout=20000 --plan", &["20000"]),
-    succeeds(2, "pcs qdevice start net", &[]).then(0, "pcs status", &[GRANTED]),
+    succeeds(2, "pcs qdevice start net", &[]).then_check(granted::<0>),
 ];
 
 const UPDATE: &[Step] = &[
@@ -206,40 +231,48 @@ const UPDATE: &[Step] = &[
         "pcs quorum device update model algorithm=lms heuristics mode=on exec_disk=/bin/false",
         &[VOTES],
     )
-    .then(1, "pcs status", &["(lms, 1 vote", "exec_disk exited with status 1"])
+    .then_check(|world| {
+        let failed = json!([{"name": "disk", "cause": {"Exited": {"code": 1}}}]);
+        until_device(
+            world,
+            1,
+            &json!({"algorithm": "LastManStanding", "votes": 1, "heuristics": {"failed": failed}}),
+        )
+    })
     .then(2, "pcs qdevice status net", &["LMS"]),
-    succeeds(0, "pcs quorum device heuristics remove", &[]).then_absent(
-        1,
-        "pcs status",
-        "euristics",
-    ),
+    succeeds(0, "pcs quorum device heuristics remove", &[]).then_check(|world| {
+        until_device(world, 1, &json!({"heuristics": {"mode": "Off", "failed": []}}))?;
+        world.until_no_problem(1, Kind::HeuristicsFailed)
+    }),
     fails(0, "pcs quorum device update model algorithm=best --force", &["could not vote"]),
-    succeeds(0, "pcs quorum device update model algorithm=ffsplit tls=off", &[VOTES]),
-    fails(0, "pcs cluster doctor", &["has no TLS", "update model tls=required"]),
-    succeeds(0, "pcs quorum device update model tls=on tie_breaker=2", &["certificates", VOTES]),
-    succeeds(1, "rm -r /etc/corosync/qdevice/net/nssdb", &[]),
-    fails(0, "pcs cluster doctor", &["the certificate of ser2", "update model host=ser3"]),
-    succeeds(0, "pcs quorum device update model host=ser3", &["certificates", VOTES]).then_absent(
-        0,
-        "pcs cluster doctor",
-        "certificate",
+    succeeds(0, "pcs quorum device update model algorithm=ffsplit tls=off", &[VOTES]).then_check(
+        |world| {
+            advises(world, Kind::QuorumDeviceSetting, "pcs quorum device update model tls=required")
+        },
     ),
+    succeeds(0, "pcs quorum device update model tls=on tie_breaker=2", &["certificates", VOTES]),
+    succeeds(1, "rm -r /etc/corosync/qdevice/net/nssdb", &[]).then_check(|world| {
+        let finding = world.expect_reported(0, DOCTOR, Kind::QuorumDeviceCertificate, &["ser2"])?;
+        check_remedy(&finding, "pcs quorum device update model host=ser3")
+    }),
+    succeeds(0, "pcs quorum device update model host=ser3", &["certificates", VOTES])
+        .then_check(|world| world.until_count(0, DOCTOR, Kind::QuorumDeviceCertificate, 0)),
 ];
 
-const NODES: &[Step] =
-    &[
-        fails(0, "pcs cluster node add ser4 --arbitrator", &["quorum device"]),
-        succeeds(0, "pcs cluster node add ser4 --start --wait=90", &["qdevice certificates"]).then(
-            3,
-            "pcs status",
-            &[GRANTED],
-        ),
-        fails(0, "pcs cluster doctor", &["with 3 nodes, a quorum device with ffsplit"]),
-        fails(0, "pcs cluster node remove ser2", &["tie breaker of the quorum device"]),
-        succeeds(0, "pcs cluster node remove ser4", &[])
-            .then(3, CERTIFICATES, &["No such file"])
-            .then(0, "corosync-quorumtool -s", &["Expected votes:   3", "Total votes:      3"]),
-    ];
+const NODES: &[Step] = &[
+    fails(0, "pcs cluster node add ser4 --arbitrator", &["quorum device"]),
+    succeeds(0, "pcs cluster node add ser4 --start --wait=90", &["qdevice certificates"])
+        .then_check(granted::<3>),
+    fails(0, DOCTOR, &[]).then_check(|world| {
+        advises(world, Kind::QuorumDeviceSetting, "pcs quorum device update model algorithm=lms")
+    }),
+    fails(0, "pcs cluster node remove ser2", &["tie breaker of the quorum device"]),
+    succeeds(0, "pcs cluster node remove ser4", &[]).then(3, CERTIFICATES, &["No such file"]).then(
+        0,
+        "corosync-quorumtool -s",
+        &["Expected votes:   3", "Total votes:      3"],
+    ),
+];
 
 const REMOVE: &[Step] = &[
     succeeds(0, "pcs config backup /run/saved", &[]),
@@ -254,9 +287,9 @@ const STOPPED: &[Step] = &[
     fails(0, "pcs quorum device add model net host=ser3 algorithm=ffsplit", &["Without 'ser2'"]),
     succeeds(0, "pcs cluster stop --all", &[]),
     succeeds(0, "pcs config restore /run/saved.tar.bz2", &["qdevice certificates"]),
-    succeeds(0, "pcs cluster start --all --wait=90", &[]).then(1, "pcs status", &[GRANTED]),
+    succeeds(0, "pcs cluster start --all --wait=90", &[]).then_check(granted::<1>),
     succeeds(0, "pcs cluster stop --all && pcs cluster rename store", &["qdevice certificates"]),
-    succeeds(0, "pcs cluster start --all --wait=90", &[]).then(1, "pcs status", &[GRANTED]),
+    succeeds(0, "pcs cluster start --all --wait=90", &[]).then_check(granted::<1>),
     succeeds(0, "pcs cluster destroy --all", &[]).then(1, CERTIFICATES, &["No such file"]),
     succeeds(2, "pcs qdevice destroy net", &["files removed"]).then_absent(
         2,
@@ -269,8 +302,7 @@ const STOPPED: &[Step] = &[
 fn watchdogs(world: &mut World) -> TestResult {
     world.cluster.set_up_with("shop", 2, "")?;
     execute(world, WITH_WATCHDOGS)?;
-    let history = world.expect_output(1, "pcs status history web", &["start"])?.combined();
-    ensure(!history.contains("stop"), || format!("a change has stopped the resource:\n{history}"))
+    check_never_stopped(world, 1)
 }
 
 /// The new token exceeds the watchdog's timeout, and ser2 fails before ser1 may rely on it. The
@@ -291,12 +323,12 @@ fn raised_token(world: &mut World) -> TestResult {
         world.run_ok(0, line)?;
     }
     world.wait_started_on(0, "one", 1)?;
-    world.until_output(0, "pcs status", &[GRANTED])?;
+    granted::<0>(world)?;
     world.run_ok(0, "pcs cluster config update totem token=15000")?;
     world.crash(1)?;
     world.wait_started_on(0, "one", 0)?;
     ensure(world.host(0).kill(&World::role("node"))? == 1, || "no daemon was killed".into())?;
-    world.until_output(0, "pcs status", &[GRANTED])?;
+    granted::<0>(world)?;
     world.wait_started_on(0, "one", 0)?;
     ensure(world.host(0).is_up(), || "ser1 was reset".to_owned())?;
     world.check_never_active_twice()
@@ -358,13 +390,11 @@ fn original_pcsd(world: &mut World) -> TestResult {
                 "pcs quorum device add model net host=ser3 algorithm=ffsplit",
                 &["ser2: Succeeded", "when the cluster starts"],
             ),
-            succeeds(0, "pcs cluster start --all --wait=90", &[])
-                .then(1, "pcs status", &[GRANTED])
-                .then(
-                    2,
-                    "corosync-qnetd-tool -l -v",
-                    &["Node ID 2", "client certificate verified"],
-                ),
+            succeeds(0, "pcs cluster start --all --wait=90", &[]).then_check(granted::<1>).then(
+                2,
+                "corosync-qnetd-tool -l -v",
+                &["Node ID 2", "client certificate verified"],
+            ),
         ],
     )
 }

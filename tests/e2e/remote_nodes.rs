@@ -2,6 +2,9 @@
 
 use lab::Partition;
 
+use serde_json::json;
+
+use crate::json::{FENCINGS, select};
 use crate::needs::NFTABLES;
 use crate::problems::Kind;
 use crate::scenario::{Scenario, scenario};
@@ -109,8 +112,7 @@ fn router_changes(world: &mut World) -> TestResult {
     world.crash(dc)?;
     world.wait_moved(other, "ser4", dc)?;
     check_untouched(world, other, "the power loss of its router")?;
-    world.cluster.reboot(dc)?;
-    world.wait_online(other, 3)?;
+    world.rejoin(dc, other, 3)?;
     world.until_output(dc, "attrd_updater -Q -n score -N ser4", &["value=\"5\""])?;
 
     let router = world.dc(other)?;
@@ -129,7 +131,7 @@ fn router_cut_off(world: &mut World) -> TestResult {
     let [router, remote] = [1, REMOTE].map(|host| world.cluster.lab.addresses([host]));
     let cut = Partition::begin("router", &router, &remote)?;
     world.wait_moved(0, "ser4", 1)?;
-    world.until_output(0, "pcs status", &["ser4 cannot be reached from ser2"])?;
+    world.until_problem(0, Kind::PartialConnectivity, &["ser4", "ser2"])?;
     check_untouched(world, 0, "a cut between it and its router")?;
     cut.end()?;
     world.wait_started_on(0, "ser4", 1)?;
@@ -140,8 +142,10 @@ fn lost(world: &mut World) -> TestResult {
     world.run_ok(REMOTE, "attrd_updater -n score -U 5")?;
     world.power.set_broken(true)?;
     world.host(REMOTE).cut(0)?;
-    let reasons = ["ser4 must be confirmed off", "its heartbeats have stopped"];
-    world.until_output(0, "pcs status", &reasons)?;
+    world.until_problem(0, Kind::FencingBlocked, &["ser4"])?;
+    let lost =
+        json!({"state": "unclean", "failure": {"was_connected": true, "is_rejected": false}});
+    world.until_json(0, "pcs status", &json!({"remote_nodes": [lost]}))?;
     ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
     world.expect_failure(0, "pcs cluster node remove-remote ser4", &["may still run resources"])?;
     world.run_ok(0, "pcs stonith history cleanup")?;
@@ -151,8 +155,9 @@ fn lost(world: &mut World) -> TestResult {
     world.host(REMOTE).reconnect(0)?;
     world.wait_started_on(0, "one", REMOTE)?;
     world.expect_failure(REMOTE, "attrd_updater -Q -n score", &[])?;
-    let history = world.run_ok(0, "pcs stonith history")?.stdout;
-    ensure(history.matches("of ser4 successful").count() == 1, || history.clone())?;
+    let history = world.json(0, FENCINGS)?;
+    let done = select(&history, &json!({"target": "ser4", "outcome": "done"}));
+    ensure(done.len() == 1, || history.to_string())?;
 
     // The removal of a fenced node does not wait for the attempt to connect, which takes a minute.
     world.host(REMOTE).cut(0)?;
@@ -189,8 +194,7 @@ fn orderly(world: &mut World) -> TestResult {
     world.until_output(REMOTE, HAS_ENDED, &["ended"])?;
     world.wait_moved(0, "one", REMOTE)?;
     // A new plan must not stop the resource for a node that is still away.
-    world.run_ok(0, "pcs resource create two ocf:test:journal")?;
-    world.wait_started(0, "two")?;
+    world.start_resource("two")?;
     ensure(world.journal.count("one", "stop begin")? == 2, || "it was stopped again".to_owned())?;
     let plan = world.run_ok(0, "pcs resource meta two priority=1 --plan")?.stdout;
     ensure(!plan.contains("one"), || format!("a move is promised: {plan}"))?;
@@ -214,7 +218,7 @@ fn orderly(world: &mut World) -> TestResult {
     world.wait_moved(0, "one", REMOTE)?;
     world.run_ok(REMOTE, "test ! -e /etc/pacemaker/authkey")?;
     world.until_absent(0, "pcs status nodes", "ser4")?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+    world.check_no_fencing(0)
 }
 
 fn other_key(world: &mut World) -> TestResult {
@@ -243,8 +247,7 @@ fn other_key(world: &mut World) -> TestResult {
 fn guest(world: &mut World) -> TestResult {
     let agent = "/usr/lib/ocf/resource.d/test/box";
     for host in 0..3 {
-        world.host(host).write_file(agent, BOX_AGENT)?;
-        world.run_ok(host, &format!("chmod +x {agent}"))?;
+        world.install(host, agent, BOX_AGENT)?;
     }
     world.run_ok(0, "pcs resource create box ocf:test:box")?;
     let add = "pcs cluster node add-guest inner box remote-addr=127.0.0.1 remote-port=3122";
@@ -266,7 +269,7 @@ fn guest(world: &mut World) -> TestResult {
     world.run_ok(host, KILL_EXECUTOR)?;
     started(world, 2)?;
     world.until_idle(0)?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+    world.check_no_fencing(0)?;
 
     let host = world.wait_started(0, "box")?;
     let observer = (host + 1) % 3;

@@ -1,8 +1,12 @@
 //! Tests what status, explain, history, doctor, metrics and the page say about a remote node and a
 //! guest node.
 
+use serde_json::json;
+
 use crate::https::ApiClient;
+use crate::json::{action, plan_with};
 use crate::needs::CURL;
+use crate::problems::{DOCTOR, Kind, check_message};
 use crate::remote_nodes::BOX_AGENT;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
@@ -20,14 +24,14 @@ pub(crate) const TESTS: &[Scenario] =
     .needs(&[CURL])];
 
 const REMOTE: usize = 3;
+const EXPLAIN: &str = "pcs resource explain one";
 
 /// Forms a cluster of three with the remote node `ser4`, on which `one` runs, and the guest `inner`.
 pub(crate) fn set_up(world: &mut World) -> TestResult {
     world.cluster.set_up_with("mycluster", 3, "--start --enable --wait")?;
     let agent = "/usr/lib/ocf/resource.d/test/box";
     for host in 0..3 {
-        world.host(host).write_file(agent, BOX_AGENT)?;
-        world.run_ok(host, &format!("chmod +x {agent}"))?;
+        world.install(host, agent, BOX_AGENT)?;
     }
     for line in [
         "pcs stonith create power fence_lab",
@@ -51,17 +55,18 @@ fn healthy(world: &World) -> TestResult {
     let (from, to) = (world.name(first), world.name(router));
     world.run_ok(0, &format!("pcs resource move ser4 {to}"))?;
     world.until_idle(0)?;
-    let events = [
-        &format!("ser4 joined, connected through {from}"),
-        &*format!("the connection to ser4 moved from {from} to {to}"),
-    ];
-    world.until_output(0, "pcs status history ser4", &events)?;
+    let joined = json!({"kind": "joined", "node": "ser4", "router": from});
+    let moved = json!({"kind": "connection-moved", "node": "ser4", "from": from, "to": to});
+    world.until_events(0, "ser4", &json!([joined, moved]))?;
     let node =
-        format!("ser4 is a remote node at port 3121 of ser4: online, connected through {to}");
-    world.until_output(0, "pcs resource explain one", &[&node])?;
-    world.expect_output(0, "pcs resource explain box", &["inner is a guest node in box on ser"])?;
-    world.expect_output(0, "pcs stonith fence ser4 --plan", &["Fence (reboot)", "one"])?;
-    world.expect_output(0, "pcs resource explain one --node-down ser4", &["one will start"])?;
+        json!({"address": "ser4", "port": 3121, "kind": "remote", "state": "online", "router": to});
+    world.until_json(0, EXPLAIN, &json!({"remote_nodes": [node]}))?;
+    let guest = json!({"name": "inner", "kind": "guest", "resource": "box"});
+    world.expect_json(0, "pcs resource explain box", &json!({"remote_nodes": [guest]}))?;
+    let fencing = plan_with(&[action("Fence (reboot)", "ser4", None), action("Move", "one", None)]);
+    world.expect_json(0, "pcs stonith fence ser4 --plan", &fencing)?;
+    let start = json!({"resources": [{"actions": [action("Start", "one", None)]}]});
+    world.expect_json(0, &format!("{EXPLAIN} --node-down ser4"), &start)?;
     world.expect_output(0, "pcs stonith fence inner --plan 2>&1", &["pcs resource restart box"])?;
     world.expect_failure(0, "pcs stonith fence inner", &["pcs resource restart box"])?;
     world.run_ok(0, "pcs stonith history cleanup")?;
@@ -72,7 +77,7 @@ fn healthy(world: &World) -> TestResult {
     }
 
     world.run_ok(REMOTE, "pcs node attribute ser4 rack=7")?;
-    world.until_output(0, "pcs status history ser4", &["on ser4 with pcs", "rack=7"])?;
+    world.until_events(0, "ser4", &json!([{"client": "ser4/pcs", "changes": ["ser4: rack=7"]}]))?;
 
     let client = ApiClient::log_in(world, 0, "hacluster")?;
     let nodes = client.get("nodes")?.json;
@@ -95,10 +100,10 @@ fn risks(world: &World) -> TestResult {
     let other = (world.wait_started(0, "ser4")? + 1) % 3;
     let address = world.host(REMOTE).address(0).map(|one| one.to_string()).unwrap_or_default();
     world.run_ok(other, &format!("ip rule add to {address} dport 3121 prohibit"))?;
-    world.until_output(0, "pcs status", &["ser4 cannot be fenced"])?;
-    let port = format!("{} cannot reach port 3121 of ser4", world.name(other));
-    let findings = ["ser4 cannot be fenced", "the key of remote nodes on ser4 differs", &port];
-    world.expect_failure(0, "pcs cluster doctor", &findings)?;
+    world.until_problem(0, Kind::NodeUnfenceable, &["ser4"])?;
+    world.expect_reported(0, DOCTOR, Kind::NodeUnfenceable, &["ser4"])?;
+    world.expect_reported(0, DOCTOR, Kind::KeyFileDiffers, &["ser4"])?;
+    world.expect_reported(0, DOCTOR, Kind::RemotePortUnreachable, &["ser4", world.name(other)])?;
     world.run_ok(other, &format!("ip rule del to {address} dport 3121 prohibit"))?;
     world.run_ok(REMOTE, "cd /etc/pacemaker && mv right authkey")?;
     world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;
@@ -117,9 +122,10 @@ fn disabled(world: &World) -> TestResult {
 
 fn loss(world: &mut World) -> TestResult {
     world.crash(REMOTE)?;
-    let lines = ["remote node ser4 was fenced at", "RemoteOFFLINE: [ ser4 ]"];
-    world.until_output(0, "pcs status", &lines)?;
-    let events = ["ser4 is lost: ", "ser4 is confirmed off", "because ser4 was lost ("];
-    world.until_output(0, "pcs status history one", &events)?;
-    world.until_output(0, "pcs resource explain one", &["Warning: remote node ser4 was fenced"])
+    check_message(&world.until_problem(0, Kind::NodeFenced, &["ser4"])?, "was fenced at")?;
+    world.until_output(0, "pcs status", &["RemoteOFFLINE: [ ser4 ]"])?;
+    world.until_events(0, "one", &json!([{"kind": "fenced", "node": "ser4"}]))?;
+    let loss = json!({"kind": "lost", "node": "ser4", "orderly": false});
+    world.until_caused(0, "one", &json!({"resource": "one", "action": "start"}), &loss)?;
+    world.until_reported(0, EXPLAIN, Kind::NodeFenced, &["ser4"]).map(drop)
 }

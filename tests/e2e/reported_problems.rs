@@ -1,7 +1,7 @@
 //! Tests of the problems and delays that the node daemons report in `pcs status`. Every node must
 //! show each one with its cause, and stop showing it once it is over.
 
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::{apply_remedy, problem};
 use crate::world::{TestResult, World, ensure};
@@ -25,7 +25,7 @@ pub(crate) const TESTS: &[Scenario] = &[
 fn shown_once(world: &World, kind: Kind, names: &[&str]) -> TestResult {
     (0..world.count()).try_for_each(|host| {
         world.until_problem(host, kind, names)?;
-        world.until_problems(host, 1, kind, &[])
+        world.until_count(host, STATUS, kind, 1)
     })
 }
 
@@ -99,8 +99,7 @@ fn fencings(world: &mut World) -> TestResult {
     for _ in 0..3 {
         world.run_ok(0, "pcs stonith fence ser3 --off")?;
         world.wait_online(0, 2)?;
-        world.cluster.reboot(2)?;
-        world.wait_online(0, 3)?;
+        world.rejoin(2, 0, 3)?;
         world.until_idle(0)?;
     }
     problem(world, 1, Kind::RepeatedFencing, &["ser3"])?;

@@ -116,13 +116,8 @@ fn fenced_through_the_disk(world: &mut World) -> TestResult {
     world.host(home).cut(0)?;
     world.wait_moved(observer, "one", home)?;
     ensure(!world.host(home).is_up(), || format!("{name} was not ended"))?;
-    world.until_output(
-        observer,
-        "pcs stonith history",
-        &[&format!("reboot of {name} successful")],
-    )?;
-    world.cluster.reboot(home)?;
-    world.wait_online(observer, 3)?;
+    world.until_fenced(observer, &name)?;
+    world.rejoin(home, observer, 3)?;
     Ok(())
 }
 
@@ -153,8 +148,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
     )?;
     world.run_ok(0, "pcs cluster enable --all")?;
     // Resources must run although no fence device is configured.
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     world.until_output(0, "pcs property config have-watchdog", &["have-watchdog=true"])?;
     all_are_guarded(world)?;
     world.until_idle(0)?;
@@ -165,8 +159,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
     world.wait_moved(observer, "one", home)?;
     world.journal.check_ended_before_start(&name, "one")?;
     world.until_output(observer, "pcs stonith history", &["watchdog"])?;
-    world.cluster.reboot(home)?;
-    world.wait_online(observer, 3)?;
+    world.rejoin(home, observer, 3)?;
     // Make a stop outlast `shutdown-escalation`. A node whose daemon exits before all its resources
     // have stopped must not count as cleanly shut down.
     world.run_ok(observer, "pcs property set shutdown-escalation=3s")?;
@@ -181,8 +174,7 @@ fn fenced_by_the_watchdog(world: &mut World) -> TestResult {
     world.journal.check_ended_before_start(&name, "slow")?;
     world.run_ok(observer, "pcs resource delete slow")?;
     world.run_ok(observer, "pcs property set shutdown-escalation=")?;
-    world.cluster.reboot(home)?;
-    world.wait_online(observer, 3)?;
+    world.rejoin(home, observer, 3)?;
     world.until_idle(observer)?;
     // A clean stop must not reset a node, and sbd must not run while the cluster is stopped.
     world.run_ok(0, "pcs cluster stop --all")?;
@@ -217,8 +209,7 @@ fn missing_after_an_outage(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8")?;
     world.cluster.start_all()?;
     world.run_ok(0, "pcs cluster enable --all")?;
-    world.run_ok(0, "pcs resource create one ocf:test:journal")?;
-    let home = world.wait_started(0, "one")?;
+    let home = world.start_resource("one")?;
     all_are_guarded(world)?;
     world.until_idle(0)?;
     (0..3).try_for_each(|number| world.crash(number))?;

@@ -1,11 +1,12 @@
 //! Tests of the problems that `pcs status` derives from the cluster state. Each problem
 //! must name its cause, and each suggested command must fix its problem.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::balancer::{serve, stop_server};
+use crate::json::select;
 use crate::needs::NFTABLES;
-use crate::problems::{Kind, is_problem};
+use crate::problems::{Kind, STATUS, is_problem, remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, elements, ensure};
 
@@ -38,10 +39,7 @@ pub(crate) fn problem(world: &World, on: usize, kind: Kind, names: &[&str]) -> T
 /// Runs the command that `pcs status` suggests for `problem`, and waits until the problem is no
 /// longer reported.
 pub(crate) fn apply_remedy(world: &World, on: usize, problem: &Value) -> TestResult {
-    let words: Vec<&str> =
-        elements(&problem["remedy"]["command"]).filter_map(Value::as_str).collect();
-    ensure(!words.is_empty(), || format!("a problem has no command: {problem}"))?;
-    world.run_ok(on, &words.join(" "))?;
+    world.run_remedy(on, remedy(problem))?;
     let kind =
         serde_json::from_value(problem["kind"].clone()).map_err(|error| error.to_string())?;
     world.until_no_problem(on, kind)
@@ -98,7 +96,7 @@ fn stopped_nodes(world: &World) -> TestResult {
     world.run_ok(0, "pcs cluster stop ser3")?;
     problem(world, 0, Kind::NodeStopped, &["ser3"])?;
     world.run_ok(0, "pcs cluster stop ser2 --force")?;
-    world.until_problems(0, 2, Kind::NodeStopped, &[])?;
+    world.until_count(0, STATUS, Kind::NodeStopped, 2)?;
     problem(world, 0, Kind::StoppedWithoutQuorum, &["web"])?;
     let no_quorum = problem(world, 0, Kind::NoQuorum, &["ser2", "ser3"])?;
     let text = world.run_ok(0, "pcs status")?.stdout;
@@ -137,16 +135,18 @@ fn fenced_nodes(world: &mut World) -> TestResult {
     world.wait_started_on(0, "one", 2)?;
     world.power.set_broken(true)?;
     world.crash(2)?;
-    world.until_output(0, "pcs status", &["Failed Fencing Actions", "pcs stonith confirm ser3"])?;
-    let text = world.run_ok(0, "pcs status")?.stdout;
-    ensure(!text.contains("This is over"), || text.clone())?;
+    let lost = json!({"kind": Kind::NodeLost, "remedy": {"command": "pcs stonith confirm ser3"}});
+    let failure = json!({"target": "ser3", "outcome": "failed"});
+    let status =
+        world.until_json(0, STATUS, &json!({"problems": [lost], "fencings": [failure]}))?;
+    let is_open = |one: &&Value| one.get("resolution").is_some_and(Value::is_null);
+    ensure(select(&status["fencings"], &failure).iter().all(is_open), || status.to_string())?;
     world.run_ok(0, "pcs stonith confirm ser3 --force")?;
     let confirmed = problem(world, 0, Kind::NodeFenced, &["ser3"])?;
     ensure(!is_problem(&confirmed, Kind::NodeFenced, &["power"]), || confirmed.to_string())?;
     world.until_absent(0, "pcs status", "--unfence")?;
     world.power.set_broken(false)?;
-    world.cluster.reboot(2)?;
-    world.wait_online(0, 3)?;
+    world.rejoin(2, 0, 3)?;
 
     // Cause a new fencing failure. The earlier one may have been replaced by an attempt that was
     // under way when the operator confirmed the fencing.
@@ -165,7 +165,7 @@ fn fenced_nodes(world: &mut World) -> TestResult {
 fn last_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
     world.run_ok(0, "pcs constraint location web prefers ser2")?;
-    world.until_output(0, "pcs resource explain web", &["web runs on ser2"])?;
+    world.wait_started_on(0, "web", 1)?;
     world.run_ok(0, "pcs stonith fence ser3")?;
     world.until_output(0, "pcs status", &["OFFLINE: [ ser3 ]"])?;
     world.until_idle(0)?;
@@ -173,7 +173,9 @@ fn last_fencing(world: &mut World) -> TestResult {
     world.until_problem(0, Kind::NoQuorum, &[])?;
     world.until_problem(0, Kind::NodeFenced, &["ser2", "power"])?;
     let text = world.run_ok(0, "pcs status")?.stdout;
-    ensure(!text.contains("UNCLEAN") && !text.contains("for its fencing"), || text.clone())?;
+    ensure(!text.contains("UNCLEAN"), || text.clone())?;
+    world.expect_unreported(0, STATUS, Kind::NodeLost, &[])?;
+    // The JSON does not say why the nodes are absent.
     world.until_output(0, "pcs resource explain web", &["ser2 and ser3 were fenced"])?;
-    world.until_output(0, "pcs status history ser2", &["ser2 is confirmed off"])
+    world.until_events(0, "ser2", &json!([{"kind": "fenced", "node": "ser2"}])).map(drop)
 }

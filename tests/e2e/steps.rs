@@ -13,6 +13,7 @@ pub(crate) struct Step {
     code: i32,
     expected: &'static [&'static str],
     then: [Option<Postcondition>; 2],
+    check: Option<fn(&World) -> TestResult>,
 }
 
 /// A condition on a command's output that must eventually hold after a step.
@@ -52,7 +53,7 @@ pub(crate) const fn exits_with(
     code: i32,
     expected: &'static [&'static str],
 ) -> Step {
-    Step { on, line, code, expected, then: [None; 2] }
+    Step { on, line, code, expected, then: [None; 2], check: None }
 }
 
 impl Step {
@@ -78,6 +79,12 @@ impl Step {
         self.and(Postcondition { on, line, expected: &[], absent: Some(needle) })
     }
 
+    /// Adds a function that runs last, for assertions on JSON.
+    pub(crate) const fn then_check(mut self, check: fn(&World) -> TestResult) -> Self {
+        self.check = Some(check);
+        self
+    }
+
     const fn and(mut self, then: Postcondition) -> Self {
         let place = if self.then[0].is_none() { 0 } else { 1 };
         self.then[place] = Some(then);
@@ -98,7 +105,8 @@ impl Step {
             })?;
         }
         ensure(!text.contains("panicked"), transcript)?;
-        self.then.iter().flatten().try_for_each(|then| self.wait(world, then))
+        self.then.iter().flatten().try_for_each(|then| self.wait(world, then))?;
+        self.check.map_or(Ok(()), |check| check(world))
     }
 
     fn wait(&self, world: &World, then: &Postcondition) -> TestResult {

@@ -1,5 +1,9 @@
 //! Tests of tickets in one running cluster, without booth.
 
+use serde_json::json;
+
+use crate::json::{FENCINGS, select};
+use crate::problems::Kind;
 use crate::remote_nodes::with_remote_node;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
@@ -76,7 +80,9 @@ fn loss_policies(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["Unpromoted: [ ser1 ser2 ser3 ]"])?;
     world.until_idle(0)?;
     ensure(world.journal.count("frozen", "stop begin")? == 0, || "frozen was stopped".into())?;
-    world.expect_output(0, "pcs resource explain frozen", &["freeze leaves it running"])?;
+    let frozen =
+        json!({"role": "Started", "cause": {"kind": "ticket", "state": "revoked"}, "actions": []});
+    world.expect_json(0, "pcs resource explain frozen", &json!({"resources": [frozen]}))?;
 
     // Standby stops a resource in order, whatever its loss policy.
     world.run_ok(0, "crm_ticket -t F --standby")?;
@@ -86,13 +92,13 @@ fn loss_policies(world: &mut World) -> TestResult {
     let home = world.wait_started(0, "fenced")?;
     let (other, name) = ((home + 1) % 3, world.name(home).to_owned());
     world.run_ok(other, "crm_ticket -t F -r -f")?;
-    let events = [
-        "root granted ticket T, on ser2 with crm_ticket",
-        "root revoked ticket T, on ser3",
-        "root put ticket F in standby",
-        &format!("{name} is confirmed off"),
-    ];
-    world.until_output(other, "pcs status history", &events)?;
+    let events = json!([
+        {"ticket": "T", "change": "granted", "user": "root", "client": "ser2/crm_ticket"},
+        {"ticket": "T", "change": "revoked", "user": "root", "client": "ser3/crm_ticket"},
+        {"ticket": "F", "change": "standby", "user": "root"},
+        {"kind": "fenced", "node": name},
+    ]);
+    world.until_events(other, "", &events)?;
     let as_xml =
         "cibadmin -M -c -o status -X '<tickets><ticket_state id=\"F\" granted=\"1\"/></tickets>'";
     world.expect_failure(other, as_xml, &["crm_ticket"])?;
@@ -104,23 +110,22 @@ fn fenced_once(world: &mut World) -> TestResult {
     world.run_ok(0, "crm_ticket -t T -g -f")?;
     let home = world.wait_started(0, "web")?;
     let other = (home + 1) % 3;
-    let success = format!("reboot of {} successful", world.name(home));
+
     world.until_idle(other)?;
     world.run_ok(other, "crm_ticket -t T -r -f")?;
-    world.until_output(other, "pcs stonith history", &[&success])?;
+    world.until_fenced(other, world.name(home))?;
     world.wait("the node to be without power", || Ok(!world.host(home).is_up()))?;
     world.wait_online(other, 2)?;
 
-    world.cluster.reboot(home)?;
-    world.wait_online(other, 3)?;
+    world.rejoin(home, other, 3)?;
     world.until_idle(other)?;
     expect_starts(world, "web", 1)?;
     world.run_ok(other, "crm_ticket -t T -g -f")?;
     world.wait("the second start", || Ok(world.journal.count("web", "start end")? == 2))?;
     world.wait_started(other, "web")?;
     world.until_idle(other)?;
-    let history = world.expect_output(other, "pcs stonith history", &[&success])?.stdout;
-    let fenced = history.lines().filter(|line| line.contains("successful")).count();
+    let history = world.json(other, FENCINGS)?;
+    let fenced = select(&history, &json!({"outcome": "done"})).len();
     let are_up = (0..3).all(|node| world.host(node).is_up());
     ensure(fenced == 1 && are_up, || format!("there was another fencing:\n{history}"))?;
     world.check_never_active_twice()
@@ -148,9 +153,12 @@ fn expiry(world: &mut World) -> TestResult {
     world.wait_started(0, "web")?;
     world.run_ok(1, &booth_grants(2))?;
     wait_stops(world, "web", 1)?;
-    world.until_output(2, "pcs status", &["ticket T has expired, because it was not renewed"])?;
-    let events = ["hacluster granted ticket T", "is boothd running?"];
-    world.until_output(2, "pcs status history T", &events)?;
+    world.until_problem(2, Kind::TicketExpired, &["T"])?;
+    world.until_events(
+        2,
+        "T",
+        &json!([{"change": "granted", "user": "hacluster"}, {"change": "expired"}]),
+    )?;
 
     world.run_ok(1, &booth_grants(600))?;
     world.wait("the second start", || Ok(world.journal.count("web", "start end")? == 2))?;
@@ -159,7 +167,11 @@ fn expiry(world: &mut World) -> TestResult {
     world.run_ok(home, &booth_grants(6))?;
     (0..3).try_for_each(|node| world.host(node).cut(0))?;
     wait_stops(world, "web", 2)?;
-    world.until_output(home, "pcs status", &["WITHOUT quorum", "ticket T has expired"])?;
+    world.until_json(
+        home,
+        "pcs status",
+        &json!({"problems": [{"kind": Kind::NoQuorum}, {"kind": Kind::TicketExpired}]}),
+    )?;
     (0..3).try_for_each(|node| world.host(node).reconnect(0))?;
     world.wait_online(home, 3)?;
     world.until_idle(home)?;
@@ -209,7 +221,7 @@ fn restarts(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster stop --all")?;
     let starts = world.journal.count("web", "start begin")?;
     world.cluster.start_all()?;
-    world.until_output(1, "pcs status history T", &["because all nodes have stopped"])?;
+    world.until_events(1, "T", &json!([{"ticket": "T", "change": "forgotten"}]))?;
     world.until_idle(0)?;
     world.expect_failure(1, "crm_ticket -t T -q", &["Could not query"])?;
     expect_starts(world, "web", starts)

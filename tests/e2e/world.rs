@@ -227,10 +227,10 @@ impl World {
         Ok(output)
     }
 
-    /// Runs a `pcs` command that must succeed, and returns its output in the format JSON.
-    pub(crate) fn json(&self, number: usize, line: &str) -> TestResult<serde_json::Value> {
-        let text = self.run_ok(number, &format!("{line} --output-format=json"))?.stdout;
-        serde_json::from_str(&text).or_else(|error| fail_test(format!("{line}: {error}\n{text}")))
+    /// Writes an executable file on a host.
+    pub(crate) fn install(&self, number: usize, path: &str, script: &str) -> TestResult {
+        self.host(number).write_file(path, script)?;
+        self.run_ok(number, &format!("chmod 755 {path}")).map(drop)
     }
 
     /// Runs a command that must succeed and print all `needles`.
@@ -335,6 +335,12 @@ impl World {
         home.ok_or_else(|| TestError(format!("{resource} runs nowhere")))
     }
 
+    /// Creates a resource with the test agent, waits until it runs, and returns its host.
+    pub(crate) fn start_resource(&self, id: &str) -> TestResult<usize> {
+        self.run_ok(0, &format!("pcs resource create {id} ocf:test:journal"))?;
+        self.wait_started(0, id)
+    }
+
     /// Waits until `resource` has finished starting on the host `home`.
     pub(crate) fn wait_started_on(&self, number: usize, resource: &str, home: usize) -> TestResult {
         self.wait(&format!("{resource} to run on {}", self.name(home)), || {
@@ -399,6 +405,12 @@ impl World {
         let name = self.name(number).to_owned();
         let journal = &self.journal;
         Ok(self.cluster.lab.host(&name)?.crash_and(|| journal.record_host_lost(&name))??)
+    }
+
+    /// Reboots a host, and waits until `observer` sees `count` nodes online.
+    pub(crate) fn rejoin(&mut self, number: usize, observer: usize, count: usize) -> TestResult {
+        self.cluster.reboot(number)?;
+        self.wait_online(observer, count)
     }
 
     /// Checks that no resource was ever active on two hosts at once.

@@ -124,7 +124,7 @@ fn promotable(world: &mut World) -> TestResult {
     world.until_output(0, "pcs status", &["its heartbeats have stopped"])?;
     world.until_idle(0)?;
     let third = append(world, &ALL, "ab", "c")?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"])?;
+    world.check_no_fencing(0)?;
 
     let survivors: Vec<_> = ALL.into_iter().filter(|host| *host != third).collect();
     let before = container_ids(world, &survivors)?;

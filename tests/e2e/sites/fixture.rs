@@ -5,6 +5,8 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use serde_json::json;
+
 use crate::needs::Need;
 use crate::world::{TestResult, World};
 
@@ -130,9 +132,7 @@ pub(crate) fn set_up(world: &World) -> TestResult {
 
 /// Waits until a site reaches all members.
 pub(super) fn wait_healthy(world: &World, site: Site) -> TestResult {
-    world.until(site.hosts[0], "pcs booth status", "booth without warnings", |output| {
-        output.code == 0 && !output.stdout.contains("WARNINGS")
-    })
+    world.until_json(site.hosts[0], "pcs booth status", &json!({"problems": []})).map(drop)
 }
 
 /// Waits until the service runs on a site.
@@ -142,6 +142,7 @@ pub(super) fn wait_serving(world: &World, site: Site) -> TestResult {
 
 /// Waits until `passive` knows that `holder` has the ticket.
 pub(super) fn wait_passive(world: &World, passive: Site, holder: Site) -> TestResult {
-    let line = format!("revoked: held by site {}, expires in", holder.address);
-    world.until_output(passive.hosts[0], "pcs status", &[&line])
+    let holder = json!({"local": false, "address": holder.address.to_string()});
+    let ticket = json!({"id": "shop", "state": "elsewhere", "granted": false, "holder": holder});
+    world.until_json(passive.hosts[0], "pcs status", &json!({"tickets": [ticket]})).map(drop)
 }

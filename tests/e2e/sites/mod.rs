@@ -3,7 +3,7 @@
 pub(crate) mod fixture;
 
 use lab::Partition;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use self::fixture::{
     ARBITRATOR, ARBITRATOR_ADDRESS, HOSTS, NORTH, SOUTH, set_up, wait_healthy, wait_passive,
@@ -11,6 +11,7 @@ use self::fixture::{
 };
 use crate::https::ApiClient;
 use crate::needs::{CURL, NFTABLES, PYTHON, RESOURCE_AGENTS};
+use crate::problems::{DOCTOR, Kind, STATUS, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -36,6 +37,13 @@ fn with_sites(parts: &[fn(&mut World) -> TestResult]) -> TestResult {
     })
 }
 
+const BOOTH: &str = "pcs booth status";
+
+/// Returns the pattern of a status in which the local site, at `address`, is the last holder.
+fn held_here(id: &str, state: &str, address: &str) -> Value {
+    json!({"tickets": [{"id": id, "state": state, "holder": {"local": true, "address": address}}]})
+}
+
 /// Nothing revokes the ticket of a site whose booth is gone. The cluster must let it expire.
 fn kill_booth(world: &mut World) -> TestResult {
     let home = world.wait_started(0, "booth-booth-service")?;
@@ -43,9 +51,11 @@ fn kill_booth(world: &mut World) -> TestResult {
     world.until_idle(0)?;
     world.run_ok(home, "eval $(booth status) && kill -KILL $booth_pid")?;
     wait_serving(world, SOUTH)?;
-    let expired = ["ticket shop has expired", "last held by this site (172.25.0.101)"];
-    world.expect_output(0, "pcs status", &expired)?;
-    world.expect_output(0, "pcs resource explain db", &["shop expired", "pcs booth status"])?;
+    world.expect_json(0, STATUS, &held_here("shop", "expired", "172.25.0.101"))?;
+    world.expect_reported(0, STATUS, Kind::TicketExpired, &["shop"])?;
+    let db =
+        json!({"cause": {"ticket": "shop", "state": "expired"}, "remedies": [{"command": BOOTH}]});
+    world.expect_json(0, "pcs resource explain db", &json!({"resources": [db]}))?;
     world.expect_failure(0, "pcs booth status", &["this site (172.25.0.101) does not run"])?;
     world.run_ok(0, "pcs resource manage booth-booth-group")?;
     world.run_ok(0, "pcs resource cleanup booth-booth-service")?;
@@ -59,7 +69,11 @@ fn cut_off_a_site(world: &mut World) -> TestResult {
     north.extend(others);
     south.push(SOUTH.address);
     let partition = Partition::begin("sites", &north, &south)?;
-    world.expect_output(0, "pcs booth status", &["site 172.25.0.102 is unreachable"])?;
+    world.expect_json(
+        0,
+        BOOTH,
+        &json!({"members": [{"address": "172.25.0.102", "state": "unreachable"}]}),
+    )?;
     wait_serving(world, NORTH)?;
     partition.end()?;
     wait_passive(world, SOUTH, NORTH)
@@ -71,25 +85,24 @@ fn lose_a_site(world: &mut World) -> TestResult {
     world.crash(1 - home)?;
     world.crash(home)?;
     wait_serving(world, SOUTH)?;
-    world.expect_output(2, "pcs status", &["granted: held by this site (172.25.0.102)"]).map(drop)
+    world.expect_json(2, STATUS, &held_here("shop", "granted", "172.25.0.102")).map(drop)
 }
 
 fn show_tickets(world: &mut World) -> TestResult {
-    let held = "held by this site (172.25.0.101), expires in";
-    world.expect_output(1, "pcs status", &[held])?;
-    world.expect_output(1, "crm_mon -1 --tickets", &[held])?;
+    let status = world.expect_json(1, STATUS, &held_here("shop", "granted", "172.25.0.101"))?;
+    ensure(status["tickets"][0]["remaining_seconds"].is_u64(), || status.to_string())?;
+    world.expect_output(1, "crm_mon -1 --tickets", &["172.25.0.101"])?;
     wait_passive(world, SOUTH, NORTH)?;
-    let status = world.expect_output(2, "pcs status", &["Not allowed to run here: db, web"])?;
-    ensure(!status.stdout.contains("shop has expired"), || status.combined())?;
-    let why = ["site 172.25.0.101 holds its ticket shop", "normal on a passive site"];
-    world.expect_output(2, "pcs resource explain web", &why)?;
+    world.expect_output(2, STATUS, &["Not allowed to run here: db, web"])?;
+    world.expect_unreported(2, STATUS, Kind::TicketExpired, &[])?;
+    let cause = json!({"kind": "ticket", "ticket": "shop", "state": "elsewhere"});
+    world.expect_json(2, "pcs resource explain web", &json!({"resources": [{"cause": cause}]}))?;
     // `acquire-after` covers the stops, but not the grace period before them. Nothing else is wrong.
-    let doctor = world.run(0, "pcs cluster doctor")?.combined();
-    ensure(doctor.contains("(a grace period of 5s, then "), || doctor.clone())?;
-    let mut others = doctor.lines().filter(|line| !line.contains("acquire-after"));
-    ensure(!others.any(|line| line.contains("booth's") || line.contains("ticket")), || {
-        doctor.clone()
-    })?;
+    world.expect_reported(0, DOCTOR, Kind::TicketOverlap, &["shop", "11s", "6s"])?;
+    let findings = world.problems(0, DOCTOR)?;
+    let kinds = findings.iter().filter_map(|one| one["kind"].as_str());
+    let count = kinds.filter(|kind| kind.contains("booth") || kind.contains("ticket")).count();
+    ensure(count == 1, || json!(findings).to_string())?;
 
     let client = ApiClient::log_in(world, 2, "hacluster")?;
     let status = client.get("status")?.json;
@@ -101,7 +114,9 @@ fn show_tickets(world: &mut World) -> TestResult {
     ensure(metrics.contains(series), || metrics.clone())?;
 
     world.run_ok(2, "pcs booth ticket grant spare")?;
-    world.until_output(2, "pcs status", &["held by this site (172.25.0.102), does not expire"])
+    let mut spare = held_here("spare", "granted", "172.25.0.102");
+    spare["tickets"][0]["expiry_time"] = Value::Null;
+    world.until_json(2, STATUS, &spare).map(drop)
 }
 
 fn move_by_commands(world: &mut World) -> TestResult {
@@ -125,24 +140,27 @@ fn move_by_commands(world: &mut World) -> TestResult {
 }
 
 fn break_the_arbitrator(world: &mut World) -> TestResult {
-    let name = "booth's arbitrator 172.25.0.4";
-    let both = |cause: &str| {
-        let warning = format!("{name} {cause}");
-        world.until_output(2, "pcs booth status", &[&warning])?;
-        world.until_output(2, "pcs cluster doctor", &[&warning])
+    let both = |state: &str, kind| {
+        let arbitrator = json!({"address": "172.25.0.4", "role": "arbitrator", "state": state});
+        world.until_json(
+            2,
+            BOOTH,
+            &json!({"members": [arbitrator], "problems": [{"kind": kind}]}),
+        )?;
+        world.until_reported(2, DOCTOR, kind, &["172.25.0.4"])
     };
     world.expect_failure(ARBITRATOR, "pcs booth destroy", &["pcs booth stop"])?;
     world.run_ok(ARBITRATOR, "pcs booth stop")?;
-    both("does not run")?;
+    both("not_running", Kind::BoothUnreachable)?;
 
     let mut server =
         world.host(ARBITRATOR).start(&["python3", "-c", GARBLING_SERVER], "garbler.out")?;
-    both("sends an invalid response")?;
+    both("failed", Kind::BoothInvalidMessages)?;
     world.run_ok(ARBITRATOR, "kill $(cat /run/garbler.pid)")?;
     server.wait()?;
 
     world.run_ok(ARBITRATOR, "echo another key > /etc/booth/booth.key && pcs booth start")?;
-    both("has a different key")?;
+    both("wrong_key", Kind::BoothKeyMismatch)?;
     world.run_ok(ARBITRATOR, "pcs booth stop && pcs booth pull ser1 && pcs booth start")?;
     wait_healthy(world, SOUTH)?;
     // The two sites were a majority all the time.
@@ -150,7 +168,7 @@ fn break_the_arbitrator(world: &mut World) -> TestResult {
     ensure(starts.last().is_some_and(|last| last == "ser3: start end"), || starts.join("\n"))?;
 
     world.run_ok(1, "chmod 644 /etc/booth/booth.key")?;
-    world.until_output(0, "pcs cluster doctor", &["booth's key on ser2 is open to other users"])?;
+    check_remedy(&world.until_reported(0, DOCTOR, Kind::BoothFiles, &["ser2"])?, "pcs booth sync")?;
     world.run_ok(0, "pcs booth sync")?;
     world.expect_output(1, "stat -c '%U %a' /etc/booth/booth.key", &["hacluster 600"]).map(drop)
 }
