@@ -39,6 +39,7 @@ impl<'a> Facts<'a> {
     pub(in crate::core) fn show_connections(&self, section: &mut Arc<Element>) {
         self.show_absent_remotes(section, self.stops_for_quorum());
         self.show_needed_connections(section);
+        self.show_unrecorded_connections(section);
         self.show_removed_guests(section);
         self.show_forgotten_remotes(section);
         self.undo_broken_moves(section);

@@ -11,7 +11,7 @@ use super::interface::Request;
 use super::state::Remote;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
-use crate::core::histories::{history_mut, is_active, shows_activity};
+use crate::core::histories::{has_history, history_mut, is_active, shows_activity};
 use crate::core::in_flight::OperationKey;
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -95,6 +95,27 @@ impl Facts<'_> {
         self.remotes.get(node).and_then(bundle_of).is_some()
     }
 
+    /// Shows the connection to a removed node as started if it has no history, and the node is
+    /// connected and may run resources.
+    ///
+    /// The scheduler knows a removed node only by that history, and no probe brings it back. It is
+    /// lost if the cluster is restarted while the connection is not managed.
+    pub(super) fn show_unrecorded_connections(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.remotes.listed() {
+            let name = remote.name().as_str();
+            let is_recorded = |member: &NodeId| has_history(section, *member, name);
+            if !self.config.options().remotes.contains_key(name)
+                && self.nodes.view().members.contains_key(&node)
+                && !self.is_empty(node)
+                && !self.nodes.nodelist().keys().any(is_recorded)
+                && let Some(router) = self.router(node)
+            {
+                let history = started_connection(name, &self.identity.uuid);
+                status::add_history(Arc::make_mut(section), router, &history);
+            }
+        }
+    }
+
     /// Names the container in the history of each removed guest's connection.
     ///
     /// Otherwise the scheduler would take the guest for a remote node. It would stop the container
@@ -168,6 +189,22 @@ impl Facts<'_> {
             out.push(Request::Propose(clean));
         }
     }
+}
+
+/// Returns the history of a connection that was started.
+fn started_connection(name: &str, uuid: &str) -> Element {
+    let start = Element::new("lrm_rsc_op")
+        .with("id", format!("{name}_last_0"))
+        .with("operation_key", format!("{name}_start_0"))
+        .with("operation", "start")
+        .with("interval", "0")
+        .with("call-id", "0")
+        .with("rc-code", "0")
+        .with("op-status", "0")
+        .with("transition-key", format!("0:0:0:{uuid}"))
+        .with("transition-magic", format!("0:0;0:0:0:{uuid}"));
+    let history = Element::new("lrm_resource").with("id", name).with("class", "ocf");
+    history.with("provider", "pacemaker").with("type", "remote").with_child(start)
 }
 
 /// Returns the ID of the bundle of which `remote` is a replica.

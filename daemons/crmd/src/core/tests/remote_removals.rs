@@ -39,6 +39,24 @@ fn fewer_replicas_stop_only_the_surplus_ones() {
 }
 
 #[test]
+fn a_removed_node_whose_connection_has_no_history_is_emptied_first() {
+    let mut cluster = Cluster::new(&[FAR, WEB], &[("far", "ser2"), ("web", "far")]);
+    cluster.sent.clear();
+    cluster.schedules = false;
+    cluster.configure(&[WEB], &[("web", "ser3")]);
+    for history in cluster.world.histories.values_mut() {
+        history.retain(|record| record.resource.as_str() != "far");
+    }
+    cluster.replace_dc();
+    cluster.schedules = true;
+    cluster.run(5_000);
+    assert_eq!(stopped(&cluster), ["web", "far"]);
+    let position = |line: &str| cluster.sent.iter().position(|one| one == line).expect(line);
+    assert!(position("stop web on far") < position("start web on ser3"));
+    assert_eq!(names(&cluster), [""; 0]);
+}
+
+#[test]
 fn a_removed_guest_that_is_lost_needs_no_fence_device() {
     let mut cluster = Cluster::new(&[GUEST, WEB], &[("web", "inner")]);
     cluster.slow.push("stop web");
