@@ -28,7 +28,7 @@ pub struct NameConflict {
 impl NameConflict {
     /// Returns all conflicts in `document`.
     pub fn all(document: &Element) -> impl Iterator<Item = Self> {
-        let taken = requested_nodes(document).filter(|(name, _)| is_cluster_node(document, name));
+        let taken = requested_nodes(document, |name| is_cluster_node(document, name));
         taken.map(|(name, container)| Self { name: name.as_str().into(), container })
     }
 
@@ -72,16 +72,21 @@ pub(super) fn is_cluster_node(document: &Element, name: &str) -> bool {
     })
 }
 
-/// Returns the remote and guest nodes that the primitives ask for, each with its container.
-fn requested_nodes(document: &Element) -> impl Iterator<Item = (String, Option<ResourceId>)> {
-    primitives(document).into_iter().filter_map(|primitive| {
+/// Returns the remote and guest nodes that the primitives ask for and whose name is wanted, each
+/// with its container.
+fn requested_nodes(
+    document: &Element,
+    is_wanted: impl Fn(&str) -> bool,
+) -> impl Iterator<Item = (String, Option<ResourceId>)> {
+    primitives(document).into_iter().filter_map(move |primitive| {
         let id = primitive.id()?;
         if is_connection(primitive) {
             let container = meta(document, primitive).get("container").map(|id| id.as_str().into());
-            return Some((id.to_owned(), container));
+            return is_wanted(id).then(|| (id.to_owned(), container));
         }
         primitive.child("meta_attributes")?;
-        let name = meta(document, primitive).get("remote-node")?.clone();
+        let name =
+            meta(document, primitive).get("remote-node").filter(|name| is_wanted(name))?.clone();
         let is_free = document.at(&["configuration", "resources"])?.find_id(&name).is_none();
         is_free.then(|| (name, Some(id.into())))
     })
@@ -90,10 +95,10 @@ fn requested_nodes(document: &Element) -> impl Iterator<Item = (String, Option<R
 /// Returns the remote nodes, guest nodes and bundle nodes that `document` defines. The value is the
 /// resource that contains the node, or `None` for a remote node.
 pub fn remote_nodes(document: &Element) -> BTreeMap<NodeName, Option<ResourceId>> {
-    let mut nodes: BTreeMap<_, _> = requested_nodes(document)
-        .filter(|(name, _)| !is_cluster_node(document, name))
-        .map(|(name, container)| (name.as_str().into(), container))
-        .collect();
+    let mut nodes: BTreeMap<_, _> =
+        requested_nodes(document, |name| !is_cluster_node(document, name))
+            .map(|(name, container)| (name.as_str().into(), container))
+            .collect();
     let Some(resources) = document.at(&["configuration", "resources"]) else { return nodes };
     for recipe in resources.children_named("bundle").filter_map(read_bundle) {
         for place in recipe.replica_addresses() {

@@ -165,6 +165,9 @@ impl Session {
         let staying = self.reachable(peers(&known, &staying)?, request.offline)?;
         let leaving = self.reachable(leaving, request.offline)?;
         let reached = names(&leaving);
+        let hidden =
+            |cib: cib::Element| pengine::hidden_remote_nodes(&cib).map(str::to_owned).collect();
+        let remote_hosts: Vec<String> = self.cib().map(hidden).unwrap_or_default();
         let mut remaining = [staying.as_slice(), &leaving].concat();
         self.require_newest_conf(&remaining, &conf)?;
         if !request.force {
@@ -192,6 +195,12 @@ impl Session {
                 self.drain(peer)?;
             }
             self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
+            if remote_hosts.contains(&peer.name) {
+                // The host may be that of the remote node, whose executor needs the key for each connection.
+                let mut keys = self.cluster_keys()?;
+                keys.retain(|(kind, _)| *kind == FileKind::PacemakerAuthkey);
+                self.write_files(slice::from_ref(peer), &keys)?;
+            }
             remaining.retain(|other| other.name != peer.name);
             let name = slice::from_ref(&peer.name);
             self.validate(|reports| members::remove_nodes(&mut conf, name, reports))?;
