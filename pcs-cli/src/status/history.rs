@@ -68,7 +68,7 @@ fn wrap(entry: &Entry) -> String {
 fn no_events_text(request: &HistoryRequest) -> String {
     let mut text = "No events are recorded".to_owned();
     if !request.names.is_empty() {
-        text.push_str(&format!(" to {}", request.names.join(" or ")));
+        text.push_str(&format!(" for {}", request.names.join(" or ")));
     }
     for (word, time) in [("since", request.from), ("until", request.to)] {
         if let Some(time) = time {
@@ -89,6 +89,6 @@ mod tests {
         let from = Some(Time::from_unix_ms(0));
         let text = no_events_text(&HistoryRequest { names, from, ..HistoryRequest::default() });
         let since = clock::local(0);
-        assert_eq!(text, format!("No events are recorded to web or db since {since}"));
+        assert_eq!(text, format!("No events are recorded for web or db since {since}"));
     }
 }

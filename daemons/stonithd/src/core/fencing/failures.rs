@@ -46,7 +46,10 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Agent { device, members, error } => {
-                let members = members.join(" and ");
+                let members = match members.split_last() {
+                    Some((last, others @ [_, ..])) => format!("{} and {last}", others.join(", ")),
+                    Some(_) | None => members.concat(),
+                };
                 write!(f, "fence device {device} failed, tried from {members}: {error}")
             }
             Self::Other(reason) => f.write_str(reason),
