@@ -66,3 +66,4 @@ mod skipping;
 mod small_tools;
 mod tickets;
 mod tools;
+mod wording;

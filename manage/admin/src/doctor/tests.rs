@@ -499,3 +499,50 @@ fn a_certificate_for_the_quorum_device_must_fit_the_cluster_and_last() {
     assert!(found("shop", -1).contains("expired on"));
     assert!(found("other", 365).contains("is for the cluster 'other'"));
 }
+
+#[test]
+fn a_doubt_about_a_fencing_names_its_reason() {
+    use stonithd::probe::Finding;
+    let probed = |finding| {
+        let mut facts = facts(GOOD);
+        facts.fencing.local_node = "ser1".to_owned();
+        facts.fencing.probes.insert(("power".to_owned(), "ser2".to_owned()), finding);
+        facts
+    };
+    let mut failed = facts(GOOD);
+    let (target, reason) = ("ser2".to_owned(), "no login".to_owned());
+    failed.fencing.history =
+        vec![Fencing { target, reason, outcome: Outcome::Failed, ..Fencing::default() }];
+    let mut untested = facts(GOOD);
+    untested.info.fencings.clear();
+    for (facts, expected) in [
+        (probed(Finding::Unlisted { plug: "7".to_owned() }), "power has no target named '7'"),
+        (failed, "ser2 may fail, because its last attempt failed (no login)"),
+        (untested, "the fence device power has not fenced any node recently"),
+    ] {
+        let texts = texts(&facts);
+        assert!(texts.iter().any(|text| text.contains(expected)), "{expected}: {texts:#?}");
+    }
+}
+
+#[test]
+fn a_finding_about_hosts_or_votes_names_its_cause() {
+    let other_key = with_host(|host| host.facts.key_digest = Some("bb".to_owned()));
+    let mut unchecked = facts(GOOD);
+    unchecked.hosts.values_mut().for_each(|host| *host = Err(super::facts::Unchecked::NotRoot));
+    let mut pair = with_quorum_device(|_| {});
+    pair.info.membership.device = None;
+    pair.info.membership.quorum.two_node = true;
+    let mut odd = with_quorum_device(|_| {});
+    odd.info.membership.nodes.pop();
+    for (facts, expected) in [
+        (other_key, "differs from that on"),
+        (unchecked, "the hosts were not checked, because only root can query them"),
+        (pair, "both have quorum, and only fencing decides"),
+        (odd, "a quorum device with ffsplit has no effect"),
+        (with_quorum_device(|one| one.tls_active = false), "has no TLS"),
+    ] {
+        let texts = texts(&facts);
+        assert!(texts.iter().any(|text| text.contains(expected)), "{expected}: {texts:#?}");
+    }
+}

@@ -62,6 +62,7 @@ fn a_fault_of_the_host_names_its_cause_and_its_remedy() {
         ["n4 has a different cluster key than n1, n2 and n3", "authkey from n1 to n4"],
         ["n4 has a different cluster_name than", "corosync.conf from n1 to n4"],
         ["link 0 of n3 (node3.example) is down", "corosync-cfgtool -s"],
+        ["is down; heartbeats use another link", "Check its cable"],
         ["n1: cib.xml cannot be written in /cib (full)", "Check the free space"],
         ["n1: nothing can be logged in /log (full)", "Check the free space"],
     ] {

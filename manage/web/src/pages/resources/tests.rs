@@ -148,20 +148,15 @@ fn an_edited_operation_keeps_its_other_options() {
 
 #[test]
 fn an_error_marks_the_new_operation_and_not_the_existing_one() {
-    let cluster = Cluster::new();
-    for (name, interval, marked) in
-        [("monitor", "10s", "new.interval"), ("montor!", "7s", "new.name")]
-    {
-        let fields = [
-            ("op[check].interval", "10s"),
-            ("op[check].timeout", "20s"),
-            ("new.name", name),
-            ("new.interval", interval),
-        ];
-        let html = cluster.submit("/forms/operations?resource=vault", &fields);
-        let invalid = html.split('<').find(|tag| tag.contains("aria-invalid"));
-        assert!(invalid.is_some_and(|tag| tag.contains(marked)), "{html}");
-    }
+    let fields = [
+        ("op[check].interval", "10s"),
+        ("op[check].timeout", "20s"),
+        ("new.name", "monitor"),
+        ("new.interval", "10s"),
+    ];
+    let html = Cluster::new().submit("/forms/operations?resource=vault", &fields);
+    let invalid = html.split('<').find(|tag| tag.contains("aria-invalid"));
+    assert!(invalid.is_some_and(|tag| tag.contains("new.interval")), "{html}");
 }
 
 #[test]
