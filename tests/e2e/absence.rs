@@ -1,9 +1,10 @@
 //! Tests that a paused or disconnected node causes no harm when it returns.
 
+use crate::json::FENCINGS;
 use crate::problems::{DOCTOR, Kind, STATUS, check_remedy};
 use crate::scenario::{Scenario, scenario};
 use crate::status_problems::apply_remedy;
-use crate::world::{TestResult, World, ensure};
+use crate::world::{TestResult, World, elements, ensure};
 
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_paused_node_of_a_pair_does_not_fence_its_peer_when_it_wakes", || {
@@ -65,6 +66,8 @@ fn unblocked(world: &mut World) -> TestResult {
     world.until_idle(1)?;
     for node in [0, 1] {
         world.expect_unreported(node, STATUS, Kind::FencingRefuted, &[])?;
+        let history = world.json(node, FENCINGS)?;
+        ensure(elements(&history).all(|one| one["refuted"] != true), || history.to_string())?;
     }
     world.host(0).cut(0)?;
     world.until_problem(1, Kind::PeerNotFenced, &["ser1"])?;

@@ -105,8 +105,10 @@ fn faults(world: &mut World) -> TestResult {
 
     configure(world, "host: qnetd\nalgorithm: fifty")?;
     shown(world, Kind::QuorumDeviceSetting, &json!({"Misconfigured": {}}))?;
+    world.until_problem(1, Kind::QuorumDeviceSetting, &["fifty"])?;
     configure(world, "host: qnetd")?;
     shown(world, Kind::QuorumDeviceCertificate, &json!({"NoCredentials": {}}))?;
+    world.until_problem(1, Kind::QuorumDeviceCertificate, &["/etc/corosync/qdevice/net/nssdb"])?;
 
     let remove =
         format!("cp {CONF}.plain {CONF} && pcs cluster sync && pcs cluster reload corosync");

@@ -6,8 +6,11 @@ use std::net::SocketAddr;
 use std::time::Instant;
 
 use lab::web_client::{WebClient, fetch_page};
+use serde_json::{Value, json};
 
+use crate::json::select;
 use crate::needs::{NFTABLES, PROCPS, PYTHON};
+use crate::problems::{DOCTOR, Kind};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -27,6 +30,7 @@ pub(crate) const TESTS: &[Scenario] = &[
 ];
 
 const ADDRESS: &str = "172.25.0.100:80";
+const DIRECTORS: &str = "pcs director status";
 
 /// The command that makes a real server accept packets for the virtual address. The caller appends
 /// the agent action.
@@ -60,6 +64,15 @@ pub(crate) fn wait_for_servers(world: &World, servers: &[&str]) -> TestResult {
     let wanted: BTreeSet<String> = servers.iter().map(|name| (*name).to_owned()).collect();
     let what = format!("answers by {}", servers.join(" and "));
     world.wait(&what, || Ok(responding_servers()?.as_ref() == Some(&wanted)))
+}
+
+/// Waits until `host` reports a real server in this state, with a reason that contains `why`.
+fn until_server(world: &World, host: usize, server: &str, state: &str, why: &str) -> TestResult {
+    let wanted = json!({"server": server, "state": state});
+    let has_reason = |one: &&Value| one["why"].as_str().unwrap_or_default().contains(why);
+    let is_reported =
+        |all: &Value| select(&all["directors"][0]["servers"], &wanted).iter().any(has_reason);
+    world.poll_json(host, DIRECTORS, &format!("{wanted} with `{why}`"), is_reported).map(drop)
 }
 
 /// Forms a cluster from the first two hosts and starts web servers on the other two.
@@ -98,11 +111,7 @@ fn balance(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs alert recipient add note value=/tmp/events")?;
     stop_server(world, 2, 80)?;
     for host in [home, other] {
-        world.until_output(
-            host,
-            "pcs director status",
-            &["172.25.0.3  down", "refuses connections"],
-        )?;
+        until_server(world, host, "172.25.0.3", "down", "refuses connections")?;
     }
     wait_for_servers(world, &["ser4"])?;
     world.wait("a log line about the server", || {
@@ -114,27 +123,28 @@ fn balance(world: &mut World) -> TestResult {
     })?;
     serve(world, 2, 80, "ser3")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
-    world.until_output(other, "pcs director status", &["172.25.0.3  up", "answers again"])?;
-    let history = "pcs status history 172.25.0.3";
-    let outage = ["server 172.25.0.3 of web is down", "refuses connections", "of web is up"];
-    world.until_output(other, history, &outage)?;
+    until_server(world, other, "172.25.0.3", "up", "answers again")?;
+    let down = json!({"resource": "web", "up": false, "reason": "it refuses connections"});
+    world.until_events(other, "172.25.0.3", &json!([down, {"resource": "web", "up": true}]))?;
     for _ in 0..2 {
         stop_server(world, 2, 80)?;
-        world.until_output(other, "pcs director status", &["172.25.0.3  down"])?;
+        until_server(world, other, "172.25.0.3", "down", "")?;
         serve(world, 2, 80, "ser3")?;
-        world.until_output(other, "pcs director status", &["172.25.0.3  up"])?;
+        until_server(world, other, "172.25.0.3", "up", "")?;
     }
-    world.until_output(other, history, &[" times since "])?;
+    let folded = ["server 172.25.0.3 of web is down", "of web is up", " times since "];
+    world.until_output(other, "pcs status history 172.25.0.3", &folded)?;
 
     // Draining a server must not fail any request.
     let client = WebClient::start(ADDRESS.parse().map_err(|error| format!("{error}"))?);
     let began = Instant::now();
     world.run_ok(other, "pcs director drain web 172.25.0.4")?;
     wait_for_servers(world, &["ser3"])?;
-    world.until_output(home, "pcs director status", &["172.25.0.4  drained"])?;
+    until_server(world, home, "172.25.0.4", "drained", "")?;
     // Another node gets the connections from the director's pcsd.
-    let counts = "pcs director status --output-format=json";
-    world.until_absent(other, counts, r#""connections": null"#)?;
+    world.poll_json(other, DIRECTORS, "the connections of both servers", |all| {
+        [0, 1].iter().all(|n| all["directors"][0]["servers"][n]["connections"].is_u64())
+    })?;
     world.run_ok(other, "pcs director enable web 172.25.0.4")?;
     wait_for_servers(world, &["ser3", "ser4"])?;
     let seen = client.stats(began);
@@ -219,47 +229,36 @@ fn hand_over(world: &mut World) -> TestResult {
     wait_for_servers(world, &["ser3", "ser4"])?;
 
     let chain = "'{ type filter hook forward priority 0; policy drop; }'";
-    world.run_ok(
-        home,
-        &format!("nft add table inet wall && nft add chain inet wall gate {chain}"),
-    )?;
+    world.run_ok(home, "nft add table inet wall")?;
+    world.run_ok(home, &format!("nft add chain inet wall gate {chain}"))?;
     world.run_ok(home, "nft add rule inet wall gate ct state established accept")?;
     let warning = "chain gate of table inet wall drops the connections";
-    world.until_output(other, "pcs director status", &[warning])?;
-    world.expect_failure(other, "pcs cluster doctor", &[warning])?;
+    world.until_output(other, DIRECTORS, &[warning])?;
+    world.expect_reported(other, DOCTOR, Kind::DirectorBlocked, &["web", warning])?;
     world.run_ok(home, "nft add rule inet wall gate ct status dnat accept")?;
-    world.until_absent(other, "pcs director status", warning)?;
+    world.until_absent(other, DIRECTORS, warning)?;
     wait_for_servers(world, &["ser3", "ser4"])?;
 
     world.run_ok(home, "touch /tmp/dead-172.25.0.4")?;
-    world.until_output(other, "pcs director status", &["172.25.0.4  down", "the check failed"])?;
+    until_server(world, other, "172.25.0.4", "down", "the check failed")?;
     world.until_output(other, "attrd_updater -n servers-of-web -Q -A", &[" ud\""])?;
     world.run_ok(other, "touch /tmp/hang")?;
     world.crash(home)?;
     world.wait_started_on(other, "web-ip", other)?;
     wait_for_servers(world, &["ser3"])?;
-    world.expect_output(other, "pcs director status", &["down under the previous director"])?;
+    world.expect_output(other, DIRECTORS, &["down under the previous director"])?;
     world.run_ok(other, "rm /tmp/hang")?;
-    world.until_output(
-        other,
-        "pcs director status",
-        &["172.25.0.4  down", "answers, and gets clients at"],
-    )?;
+    until_server(world, other, "172.25.0.4", "down", "answers, and gets clients at")?;
 
     // Make `nft` unusable. Commands that need it must report the missing package immediately.
-    world.run_ok(
-        other,
-        "pcs resource disable web --wait && mount --bind /dev/null $(command -v nft)",
-    )?;
+    world.run_ok(other, "pcs resource disable web --wait")?;
+    world.run_ok(other, "mount --bind /dev/null $(command -v nft)")?;
     let package = ["install the package nftables"];
-    world.expect_failure(
-        other,
-        "pcs director create more 172.25.0.101:80 server=172.25.0.3",
-        &package,
-    )?;
+    let create = "pcs director create more 172.25.0.101:80 server=172.25.0.3";
+    world.expect_failure(other, create, &package)?;
     world.expect_failure(other, "systole demo --balancer", &package)?;
     world.run_ok(other, "pcs resource enable web")?;
-    world.until_output(other, "pcs director status", &["it did not start on", "nft"])
+    world.until_output(other, DIRECTORS, &["it did not start on", "nft"])
 }
 
 /// A command that sends a router advertisement on `eth0`.

@@ -1,5 +1,7 @@
 //! Tests that the fields printed by the status commands follow changes in the cluster.
 
+use serde_json::json;
+
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
@@ -151,11 +153,8 @@ fn changed_vote(world: &mut World) -> TestResult {
         )?;
     }
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
-    world.until_output(
-        0,
-        "pcs resource explain web --node-down ser1",
-        &["no quorum without ser1"],
-    )?;
+    let stopped = json!({"resources": [{"cause": {"kind": "no_quorum", "absent": ["ser1"]}}]});
+    world.until_json(0, "pcs resource explain web --node-down ser1", &stopped)?;
     world.until(0, "corosync-quorumtool -l", "two votes of ser1", |output| {
         output.stdout.lines().any(|line| {
             let words: Vec<&str> = line.split_whitespace().collect();

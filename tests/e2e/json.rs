@@ -54,6 +54,11 @@ pub(crate) fn plan_with(actions: &[Value]) -> Value {
     json!({"steps": [{"actions": actions}]})
 }
 
+/// Returns the pattern of a fencing history with a successful reboot of `node`.
+pub(crate) fn rebooted(node: &str) -> Value {
+    json!([{"target": node, "action": "reboot", "outcome": "done"}])
+}
+
 impl World {
     /// Runs a `pcs` command that must succeed, and returns its output in the format JSON.
     pub(crate) fn json(&self, number: usize, line: &str) -> TestResult<Value> {
@@ -131,8 +136,7 @@ impl World {
 
     /// Waits until the fencing history has a successful reboot of `node`, and returns that history.
     pub(crate) fn until_fenced(&self, number: usize, node: &str) -> TestResult<Value> {
-        let reboot = json!([{"target": node, "action": "reboot", "outcome": "done"}]);
-        self.until_json(number, FENCINGS, &reboot)
+        self.until_json(number, FENCINGS, &rebooted(node))
     }
 
     /// Checks that the fencing history is empty.

@@ -74,7 +74,7 @@ fn taken_over(world: &mut World) -> TestResult {
     write_pacemaker_cib(world, 1, 57, "newer")?;
     world.cluster.start_all()?;
     world.wait_started(0, "newer")?;
-    world.until_output(0, "pcs status", &["cib.xml (version 0.40.0) of this node is not used"])?;
+    world.until_problem(0, Kind::SettingIgnored, &["ser1", "0.40.0", "cib-found-"])?;
     world.expect_output(0, "cat /var/lib/pacemaker/cib/cib-found-*.xml", &["older"])?;
     world.check_never_active_twice()?;
     let started = world.journal.entries_of("older")?;
@@ -86,10 +86,10 @@ fn taken_over(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(0, "sed -i s/newer/edited/ /var/lib/pacemaker/cib/cib.xml")?;
     world.cluster.start_all()?;
-    world.until_output(
+    world.until_problem(
         0,
-        "pcs status",
-        &["cib.xml was changed while the cluster did not run here"],
+        Kind::SettingIgnored,
+        &["ser1", "cib.xml was changed", "cib-edited-"],
     )?;
     world.expect_output(0, "cat /var/lib/pacemaker/cib/cib-edited-*.xml", &["edited"])?;
     world.wait_started(0, "newer").map(drop)
@@ -138,11 +138,8 @@ fn deleted_files(world: &mut World) -> TestResult {
         )?;
         world.until(node, files, "the same files", |output| output.stdout == listed)?;
     }
-    world.until_output(
-        0,
-        "pcs status",
-        &["/etc/corosync/corosync.conf", "the replicated log was deleted"],
-    )?;
+    world.until_problem(0, Kind::FileDeleted, &["/etc/corosync/corosync.conf"])?;
+    world.until_output(0, "pcs status", &["the replicated log was deleted"])?;
     world.run_ok(0, "pcs resource create after ocf:test:journal --wait")?;
     world.run_ok(0, "pcs cluster stop --all")?;
     // Delete the CIB files, so that the configuration can only come from the Raft log.

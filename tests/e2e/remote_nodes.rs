@@ -143,8 +143,8 @@ fn lost(world: &mut World) -> TestResult {
     world.power.set_broken(true)?;
     world.host(REMOTE).cut(0)?;
     world.until_problem(0, Kind::FencingBlocked, &["ser4"])?;
-    let lost =
-        json!({"state": "unclean", "failure": {"was_connected": true, "is_rejected": false}});
+    let failure = json!({"was_connected": true, "reason": "its heartbeats have stopped"});
+    let lost = json!({"name": "ser4", "state": "unclean", "failure": failure});
     world.until_json(0, "pcs status", &json!({"remote_nodes": [lost]}))?;
     ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
     world.expect_failure(0, "pcs cluster node remove-remote ser4", &["may still run resources"])?;
@@ -241,7 +241,7 @@ fn other_key(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource cleanup ser4")?;
     world.until_output(0, "pcs status", &["port 3999 of ser4 is closed"])?;
     world.until_idle(0)?;
-    world.expect_output(0, "pcs stonith history", &["No fencing is remembered"]).map(drop)
+    world.check_no_fencing(0)
 }
 
 fn guest(world: &mut World) -> TestResult {

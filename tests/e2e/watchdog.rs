@@ -3,6 +3,8 @@
 //! The watchdog is a regular file, so the sbd daemon itself shuts a host down. A real watchdog and
 //! systemd are covered by the separate test `kernels watchdog`.
 
+use crate::json::string;
+use crate::problems::{DOCTOR, Kind};
 use crate::scenario::{Scenario, scenario};
 use crate::shared_disk::{all_are_guarded, make_disk};
 use crate::world::{TestResult, World, ensure};
@@ -38,7 +40,9 @@ fn orderly_stops(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.wait_started(0, "one")?;
     both_are_guarded(world)?;
-    world.expect_failure(0, "pcs cluster doctor", &warnings)?;
+    world.expect_reported(0, DOCTOR, Kind::SbdSetting, &["ser1", warnings[0]])?;
+    // Only the message tells this problem from the one without `auto_tie_breaker`.
+    world.expect_failure(0, DOCTOR, &["the tie breaker", warnings[1]])?;
 
     // Stop ser1, which is the tie breaker because it has the lower node ID. ser2 must continue
     // alone.
@@ -105,10 +109,9 @@ fn built_in_agents(world: &mut World) -> TestResult {
     world.wait_started(0, "dog")?;
     let remedy = "replace the device: pcs stonith create";
     world.until_output(0, "pcs status --full", &["external/gone is not installed", remedy])?;
-    let doctor = world
-        .expect_failure(0, "pcs cluster doctor", &["stonith:external/gone", remedy])?
-        .combined();
-    ensure(!doctor.contains("agent stonith:external/sbd"), || doctor)?;
+    let gone = world.expect_reported(0, DOCTOR, Kind::AgentMissing, &["stonith:external/gone"])?;
+    ensure(string(&gone["remedy"])?.contains(remedy), || gone.to_string())?;
+    world.expect_unreported(0, DOCTOR, Kind::AgentMissing, &["stonith:external/sbd"])?;
     world.run_ok(0, "pcs stonith delete old")?;
 
     world.run_ok(0, "pcs stonith create noting fence_noting pcmk_host_list=outsider --force")?;

@@ -4,7 +4,10 @@ mod roles;
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use self::roles::RoleWatch;
+use crate::json::{FENCINGS, rebooted};
 use crate::needs::{Need, PROCPS, RESOURCE_AGENTS};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
@@ -108,14 +111,14 @@ fn promotable(world: &mut World) -> TestResult {
 
     let before = container_ids(world, &ALL)?;
     world.run_ok(first, "podman kill --all")?;
-    world.until_output(0, "pcs status", &["Failed Resource Actions"])?;
+    world.until_json(0, "pcs status", &json!({"failed_actions": [{}]}))?;
     let second = append(world, &ALL, "a", "b")?;
     let after = container_ids(world, &ALL)?;
     let replaced: Vec<_> = ALL.into_iter().filter(|host| before[*host] != after[*host]).collect();
     ensure(replaced == [first], || format!("{before:?} became {after:?}"))?;
 
     world.run_ok(0, "pcs resource cleanup db")?;
-    world.until_absent(0, "pcs status", "Failed Resource Actions")?;
+    world.until_json(0, "pcs status", &json!({"failed_actions": []}))?;
     world.until_idle(0)?;
     ensure(container_ids(world, &ALL)? == after, || "a cleanup restarted a replica".to_owned())?;
 
@@ -130,8 +133,7 @@ fn promotable(world: &mut World) -> TestResult {
     let before = container_ids(world, &survivors)?;
     world.crash(third)?;
     let fourth = append(world, &survivors, "abc", "d")?;
-    let fenced = format!("reboot of {} successful", world.name(third));
-    world.expect_output(fourth, "pcs stonith history", &[&fenced])?;
+    world.expect_json(fourth, FENCINGS, &rebooted(world.name(third)))?;
     world.cluster.reboot(third)?;
     world.run_ok(third, PREPARE_PODMAN)?;
     world.run_ok(third, "pcs cluster start")?;
@@ -259,5 +261,5 @@ fn on_remote_node(world: &mut World) -> TestResult {
         ["ser1", "ser2"].iter().any(|host| output.stdout.contains(&format!("Started {host}")))
     };
     world.until(0, "pcs status | grep Stateful", "the replica to move", moved)?;
-    world.expect_output(0, "pcs stonith history", &["reboot of ser3 successful"]).map(drop)
+    world.expect_json(0, FENCINGS, &rebooted("ser3")).map(drop)
 }
