@@ -44,26 +44,20 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs stonith fence ser2")?;
     let requested = json!([{"target": "ser2", "user": "root", "client": "pcs"}]);
     let fencing = &world.expect_json(0, FENCINGS, &requested)?[0];
-    ensure(fencing["duration_ms"].is_u64() && fencing["cause"].is_string(), || {
-        fencing.to_string()
-    })?;
+    ensure_fits(fencing, &json!({"cause": "requested by an operator"}))?;
+    ensure(fencing["duration_ms"].is_u64(), || fencing.to_string())?;
     world.rejoin(1, 0, 3)?;
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.wait_started(0, "web")?;
     wait_healthy(world, DOCTOR)?;
     let unprivileged = format!("CIB_user=nobody {DOCTOR}");
-    world.until_json(
-        0,
-        &unprivileged,
-        &json!([{"kind": Kind::HostUnchecked, "severity": "notice"}]),
-    )?;
+    let notice = json!([{"kind": Kind::HostUnchecked, "severity": "notice"}]);
+    world.until_json(0, &unprivileged, &notice)?;
     wait_healthy(world, &unprivileged)?;
 
     world.run_ok(0, "pcs node standby ser3")?;
-    check_remedy(
-        &world.until_reported(0, DOCTOR, Kind::NodeInStandby, &["ser3"])?,
-        "pcs node unstandby ser3",
-    )?;
+    let standby = world.until_reported(0, DOCTOR, Kind::NodeInStandby, &["ser3"])?;
+    check_remedy(&standby, "pcs node unstandby ser3")?;
     wait_healthy(world, DOCTOR)?;
     world.run_ok(0, "pcs node standby ser2")?;
     cure(world, Kind::NodeInStandby, &["ser1", "ser2", "ser3"])?;

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::json::{FENCINGS, select};
 use crate::needs::NFTABLES;
-use crate::problems::{Kind, STATUS};
+use crate::problems::{Kind, STATUS, check_message};
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure, pause};
 
@@ -175,11 +175,8 @@ fn broken_device(world: &mut World) -> TestResult {
     )?;
     world.power.set_broken(true)?;
     world.crash(home)?;
-    world.until_problem(
-        other,
-        Kind::FencingBlocked,
-        &[&name, "the power switch does not answer"],
-    )?;
+    let error = "the power switch does not answer";
+    world.until_problem(other, Kind::FencingBlocked, &[&name, error])?;
     world.until_output(other, STATUS, &["Failed Fencing Actions"])?;
     ensure(world.journal.count("one", "start end")? == 1, || "it was started twice".to_owned())?;
     world.expect_failure(
@@ -206,9 +203,13 @@ fn confirmed_by_mistake(world: &mut World) -> TestResult {
     world.host(2).reconnect(0)?;
     world.wait_online(0, 3)?;
     world.until_problem(1, Kind::FencingRefuted, &["ser3"])?;
-    for history in ["pcs stonith history show ser3", "stonith_admin --history ser3 --verbose"] {
-        world.until_output(1, history, &["off of ser3 successful (wrong: ser3 was never off"])?;
-    }
+    let refuted = json!([{"target": "ser3", "action": "off", "outcome": "done", "refuted": true}]);
+    world.until_json(1, "pcs stonith history show ser3", &refuted)?;
+    world.until_output(
+        1,
+        "stonith_admin --history ser3 --verbose",
+        &["successful (wrong: ser3"],
+    )?;
     world.run_ok(0, "pcs resource create one ocf:test:journal")?;
     world.run_ok(0, "pcs constraint location one prefers ser3")?;
     world.wait_started_on(0, "one", 2)?;
@@ -233,12 +234,10 @@ fn failed_stop(world: &mut World) -> TestResult {
     let next = world.wait_started(observer, "one")?;
     let last = 3 - home - next;
     world.run_ok(last, &format!("pcs node standby {}", world.name(next)))?;
-    world.until_output(
-        last,
-        "pcs status",
-        &["Pending Fencing Actions", "run 'pcs stonith fence"],
-    )?;
+    let held = world.until_problem(last, Kind::FencingBlocked, &[world.name(next)])?;
+    world.until_output(last, STATUS, &["Pending Fencing Actions"])?;
     ensure(world.host(next).is_up(), || "it was fenced all the same".to_owned())?;
+    check_message(&held, "run 'pcs stonith fence")?;
     world.expect_output(last, &format!("pcs stonith fence {}", world.name(next)), &["fenced"])?;
     world.check_never_active_twice()
 }
@@ -422,11 +421,8 @@ fn manual_fencing(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs cluster stop --all")?;
     world.run_ok(0, "pcs cluster start --all --wait=60")?;
     for node in 0..3 {
-        world.until_json(
-            node,
-            FENCINGS,
-            &json!([{"target": "ser3", "outcome": "done", "devices": ["power"]}]),
-        )?;
+        let done = json!([{"target": "ser3", "outcome": "done", "devices": ["power"]}]);
+        world.until_json(node, FENCINGS, &done)?;
     }
     world.run_ok(2, "pcs cluster stop")?;
     world.run_ok(0, "pcs stonith history cleanup")?;

@@ -38,7 +38,13 @@ fn account(world: &mut World) -> TestResult {
     ensure(longest.is_some_and(|line| line.len() < 500), || format!("too long: {longest:?}"))?;
     ensure(logs.contains("WARN node: ser3 is lost"), || logs.clone())?;
     lacks(&logs, &["node::", "NodeId", "Some(", "=[", " node=", "_start_0"])?;
-    json(world)
+    json(world)?;
+    // Only the text is limited to the newest entries, and `--from` lifts that limit.
+    world.run_ok(0, "for n in $(seq 52); do pcs node attribute ser1 note$n=x || exit; done")?;
+    world.until_output(0, HISTORY, &["note52=x", " older entries (--from=TIME)"])?;
+    lacks(&world.run_ok(0, HISTORY)?.stdout, &["note2=x"])?;
+    let all = world.expect_output(0, &format!("{HISTORY} --from=2020-01-01"), &["note2=x"])?;
+    lacks(&all.stdout, &["older entr"])
 }
 
 fn causes(world: &World) -> TestResult {
@@ -91,11 +97,8 @@ fn failures(world: &World) -> TestResult {
     let alert = json!([{"subjects": ["pager"]}, {"alert": "pager", "node": "ser2"}]);
     world.until_events(0, "pager", &alert)?;
     world.run_ok(0, "pcs alert delete pager && pcs resource cleanup web")?;
-    world.until_events(
-        0,
-        "",
-        &json!([{"kind": "cleared", "resource": "web", "node": "ser2", "trigger": "cleanup"}]),
-    )?;
+    let event = json!({"kind": "cleared", "resource": "web", "node": "ser2", "trigger": "cleanup"});
+    world.until_events(0, "", &json!([event]))?;
     world.until_idle(0)?;
     let lines = world.log(1).matches("WARN lrmd: monitor of web: not running").count();
     ensure(lines == 3, || format!("each failure should have one line:\n{}", world.log(1)))?;
@@ -170,11 +173,8 @@ fn away(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:heartbeat:Dummy")?;
     let home = world.wait_started(0, "web")?;
     let operation = |action| json!({"kind": "operation", "resource": "web", "action": action});
-    world.until_events(
-        home,
-        "",
-        &json!([{"kind": "changed", "subjects": ["web"]}, operation("start")]),
-    )?;
+    let added = json!({"kind": "changed", "subjects": ["web"]});
+    world.until_events(home, "", &json!([added, operation("start")]))?;
     let other = (home + 1) % world.count();
     let gone = (home + 2) % world.count();
     let name = world.name(gone).to_owned();
@@ -195,11 +195,8 @@ fn away(world: &mut World) -> TestResult {
     world.expect_json(gone, "pcs status history web --to=2020-01-01", &json!([]))?;
     let enable = json!({"command": "pcs resource enable web"});
     let web = json!({"cause": {"kind": "disabled"}, "remedies": [enable]});
-    world.until_json(
-        gone,
-        "pcs resource explain web",
-        &json!({"resources": [web], "history": [changed]}),
-    )?;
+    let explanation = json!({"resources": [web], "history": [changed]});
+    world.until_json(gone, "pcs resource explain web", &explanation)?;
     world.expect_failure(gone, "pcs status history --from=soon", &["soon"])?;
     // The history must remain available while the cluster is stopped.
     world.run_ok(0, "pcs cluster stop --all")?;

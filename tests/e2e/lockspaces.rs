@@ -89,10 +89,8 @@ fn mount_after_mistakes(world: &World) -> TestResult {
     let mismatch = ["made for the cluster 'other'", "tunegfs2 -o locktable=mycluster:web"];
     world.expect_failure(0, CREATE, &mismatch)?;
     world.run_ok(0, &format!("{CREATE} --force"))?;
-    check_remedy(
-        &world.until_reported(1, EXPLAIN, Kind::FileSystemMismatch, &["fs", "other"])?,
-        "tunegfs2 -o locktable=mycluster:web /run/disk",
-    )?;
+    let problem = world.until_reported(1, EXPLAIN, Kind::FileSystemMismatch, &["fs", "other"])?;
+    check_remedy(&problem, "tunegfs2 -o locktable=mycluster:web /run/disk")?;
     world.until_idle(0)?;
 
     world.run_ok(0, "pcs property set stonith-enabled=false")?;
@@ -111,10 +109,8 @@ fn mount_after_mistakes(world: &World) -> TestResult {
 
 fn pause(world: &mut World) -> TestResult {
     mount_after_mistakes(world)?;
-    check_message(
-        &world.expect_reported(0, DOCTOR, Kind::SharedStorageDependency, &["fs"])?,
-        "dlm_controld",
-    )?;
+    let dependency = world.expect_reported(0, DOCTOR, Kind::SharedStorageDependency, &["fs"])?;
+    check_message(&dependency, "dlm_controld")?;
     let policy = world.expect_reported(0, DOCTOR, Kind::SharedStorageSetting, &["stop"])?;
     check_remedy(&policy, "pcs property set no-quorum-policy=freeze")?;
 
@@ -155,7 +151,9 @@ fn pause(world: &mut World) -> TestResult {
 
     world.run_ok(0, "pcs stonith confirm ser3 --force")?;
     until_running(world, 1, &["ser1", "ser2"])?;
-    world.until_no_problem(1, kind)?;
+    for pause in [kind, Kind::LockspaceStalled, Kind::LockspaceWithoutQuorum] {
+        world.until_no_problem(1, pause)?;
+    }
     let resumed = json!({"change": "resumed", "lockspaces": ["web"]});
     world.until_events(1, "web", &json!([resumed, {"change": "expelled", "nodes": ["ser3"]}]))?;
     let history = world.json(1, "pcs status history")?;

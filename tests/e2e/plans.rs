@@ -133,13 +133,11 @@ fn requested_fencing(world: &mut World) -> TestResult {
     ensure_fits(&reboot()?, &recovery("Start"))?;
     world.run_ok(0, "pcs property set stonith-enabled=true maintenance-mode=true")?;
     // No problem corresponds to this warning.
-    ensure_fits(
-        &reboot()?,
-        &json!({"warnings": ["web would end with ser3 and not be recovered"]}),
-    )?;
+    let warning = "web would end with ser3 and not be recovered";
+    ensure_fits(&reboot()?, &json!({"warnings": [warning]}))?;
     world.run_ok(0, "pcs stonith update power pcmk_host_list=ser1,ser2")?;
-    let failure =
-        json!({"steps": [{"actions": []}], "problems": [{"kind": Kind::NodeUnfenceable}]});
+    let problem = json!({"kind": Kind::NodeUnfenceable, "subject": {"name": "ser3"}});
+    let failure = json!({"steps": [{"actions": []}], "problems": [problem]});
     let plan = world.expect_json(0, FENCE, &failure)?.to_string();
     ensure(!plan.contains("no fencing device is"), || plan.clone())?;
     world.run_ok(0, "pcs stonith update power pcmk_host_list=")?;

@@ -432,11 +432,8 @@ fn two_burnt(world: &mut World) -> TestResult {
     // Start a resource manually, as an operator would. The cluster must not stop it.
     world.run_ok(0, "pcs resource debug-start one")?;
     world.host(0).kill(&World::role("node"))?;
-    world.until_json(
-        0,
-        STATUS,
-        &json!({"problems": [{"kind": Kind::NoQuorum}, {"kind": DECIDED}]}),
-    )?;
+    let decided = json!({"kind": DECIDED, "quotes": ["maintenance-mode=true"]});
+    world.until_json(0, STATUS, &json!({"problems": [{"kind": Kind::NoQuorum}, decided]}))?;
     for number in [1, 2] {
         world.cluster.reboot(number)?;
     }

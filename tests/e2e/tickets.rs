@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::json::{FENCINGS, select};
-use crate::problems::Kind;
+use crate::problems::{Kind, STATUS};
 use crate::remote_nodes::with_remote_node;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
@@ -154,11 +154,8 @@ fn expiry(world: &mut World) -> TestResult {
     world.run_ok(1, &booth_grants(2))?;
     wait_stops(world, "web", 1)?;
     world.until_problem(2, Kind::TicketExpired, &["T"])?;
-    world.until_events(
-        2,
-        "T",
-        &json!([{"change": "granted", "user": "hacluster"}, {"change": "expired"}]),
-    )?;
+    let granted = json!({"change": "granted", "user": "hacluster"});
+    world.until_events(2, "T", &json!([granted, {"change": "expired"}]))?;
 
     world.run_ok(1, &booth_grants(600))?;
     world.wait("the second start", || Ok(world.journal.count("web", "start end")? == 2))?;
@@ -167,11 +164,8 @@ fn expiry(world: &mut World) -> TestResult {
     world.run_ok(home, &booth_grants(6))?;
     (0..3).try_for_each(|node| world.host(node).cut(0))?;
     wait_stops(world, "web", 2)?;
-    world.until_json(
-        home,
-        "pcs status",
-        &json!({"problems": [{"kind": Kind::NoQuorum}, {"kind": Kind::TicketExpired}]}),
-    )?;
+    let expired = json!({"kind": Kind::TicketExpired, "subject": {"name": "T"}});
+    world.until_json(home, STATUS, &json!({"problems": [{"kind": Kind::NoQuorum}, expired]}))?;
     (0..3).try_for_each(|node| world.host(node).reconnect(0))?;
     world.wait_online(home, 3)?;
     world.until_idle(home)?;
