@@ -237,20 +237,33 @@ impl Facts<'_> {
 
     /// Returns `true` if the history of a remote node may lack resources that run there.
     pub(super) fn awaits_probes(&self, node: NodeId) -> bool {
-        let is_probe = |key: &OperationKey| key.node == node && key.is_probe();
-        let is_planned = |runner: &Runner| {
-            let open = runner.graph().actions.values();
-            let open = open.filter(|action| runner.state(action.id) == Some(ActionState::Waiting));
-            open.filter_map(OperationKey::of_action).any(|key| is_probe(&key))
-        };
         let has_entry = |lrm: Arc<Element>| lrm.descendants().any(|one| one.name() == "lrm_rsc_op");
         // The scheduler plans no probes on a guest that it stops.
         self.remotes.get(node).is_some_and(|remote| remote.contents().is_unprobed())
             && (self.is_guest(node)
                 || !self.history_of(node).is_some_and(has_entry)
-                || self.in_flight.keys().any(is_probe)
-                || self.transitions.deferred().any(is_probe)
-                || self.transitions.runners().any(is_planned))
+                || self.has_open_probe(|key| key.node == node))
+    }
+
+    /// Returns `true` if a probe may still find the container of a guest, as after a cleanup.
+    pub(super) fn awaits_probe_of(&self, container: &ResourceId) -> bool {
+        let is_unknown = |node: &NodeId| self.resource_history(*node, container).is_none();
+        self.hosts_any_resource(container)
+            && self.nodes.view().members.keys().any(is_unknown)
+            && (!self.planning.is_idle() || self.has_open_probe(|key| key.resource == *container))
+    }
+
+    /// Returns `true` if a matching probe is planned or running.
+    fn has_open_probe(&self, matches: impl Fn(&OperationKey) -> bool) -> bool {
+        let is_probe = |key: &OperationKey| key.is_probe() && matches(key);
+        let is_planned = |runner: &Runner| {
+            let open = runner.graph().actions.values();
+            let open = open.filter(|action| runner.state(action.id) == Some(ActionState::Waiting));
+            open.filter_map(OperationKey::of_action).any(|key| is_probe(&key))
+        };
+        self.in_flight.keys().any(is_probe)
+            || self.transitions.deferred().any(is_probe)
+            || self.transitions.runners().any(is_planned)
     }
 
     /// Carries out what a pseudo-action means for remote nodes.

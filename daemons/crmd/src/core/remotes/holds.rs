@@ -69,16 +69,16 @@ impl Facts<'_> {
         let options = self.config.options();
         let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
             let is_left_running = || remote.container().is_some_and(|id| self.is_left_running(id));
-            let is_hidden = || match options.remotes.contains_key(remote.name()) {
-                true => {
-                    (self.is_in_maintenance(*node) || is_left_running())
-                        && self.history_of(*node).is_none()
-                }
-                false => !self.has_mark(*node, RemoteMark::Closed),
+            let is_hidden = || {
+                !options.remotes.contains_key(remote.name())
+                    || ((self.is_in_maintenance(*node) || is_left_running())
+                        && self.history_of(*node).is_none())
             };
             let may_hide_resources = |container: &ResourceId| {
                 let runs_on = |host: &NodeId| is_active(self.status(), *host, container.as_str());
-                (self.nodes.view().members.keys().any(runs_on) || is_left_running())
+                (self.nodes.view().members.keys().any(runs_on)
+                    || is_left_running()
+                    || self.awaits_probe_of(container))
                     && self.hosts_any_resource(container)
             };
             options.fencing

@@ -184,6 +184,7 @@ impl Facts<'_> {
         if !self.is_empty(node)
             && !self.is_left_running(container)
             && !hosts.into_iter().any(may_contain)
+            && !self.awaits_probe_of(container)
         {
             let clean = NodeRecord::new(node, self.boot_to_fence(node), RecordState::Clean);
             out.push(Request::Propose(clean));

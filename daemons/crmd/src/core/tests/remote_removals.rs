@@ -1,6 +1,6 @@
 //! Tests that remove a remote node, or its history, while it runs resources.
 
-use super::remote_cluster::{Cluster, FAR, GUEST, WEB};
+use super::remote_cluster::{Cluster, FAR, GUEST, WEB, primitive};
 use crate::core::attributes::Changed;
 use crate::core::entry::LeftRunning;
 use crate::core::interface::{Cleanup, Effect, Event};
@@ -54,6 +54,46 @@ fn a_removed_node_whose_connection_has_no_history_is_emptied_first() {
     let position = |line: &str| cluster.sent.iter().position(|one| one == line).expect(line);
     assert!(position("stop web on far") < position("start web on ser3"));
     assert_eq!(names(&cluster), [""; 0]);
+}
+
+#[test]
+fn a_resource_that_was_left_on_a_removed_node_does_not_start_again() {
+    let unmanaged = primitive("web", &[("is-managed", "false")]);
+    let (guest, plain_vm) = (GUEST.replace("inner", "far"), WEB.replace("web", "vm"));
+    let mut doubled = Vec::new();
+    for case in 0..16 {
+        let [is_guest, in_maintenance, refreshes, has_new_dc] =
+            [1, 2, 4, 8].map(|bit| case & bit != 0);
+        let (own, rest, id) = if is_guest { (&*guest, &*plain_vm, "vm") } else { (FAR, "", "far") };
+        let mut cluster = Cluster::new(&[own, WEB], &[(id, "ser2"), ("web", "far")]);
+        let homes = &[("vm", "ser2")][..usize::from(is_guest)];
+        let web = if in_maintenance { WEB } else { &unmanaged };
+        cluster.maintenance.extend(in_maintenance.then_some("far"));
+        cluster.configure(&[own, web], &[(id, "ser2"), ("web", "far")]);
+        cluster.run(1_000);
+        cluster.configure(&[rest, web], homes);
+        cluster.run(1_000);
+        if refreshes {
+            cluster.world.handle(Event::Cleanup(Cleanup::default()));
+            cluster.run(1_000);
+        }
+        if has_new_dc {
+            cluster.replace_dc();
+            cluster.run(1_000);
+        }
+        cluster.maintenance.clear();
+        cluster.configure(&[rest, WEB], homes);
+        cluster.run(60_000);
+        if cluster.active.iter().filter(|(_, id)| id == "web").count() > 1 {
+            doubled.push((case, cluster.sent.clone()));
+        }
+        if cluster.sent_like("start web").is_empty() {
+            cluster.confirm_off("far");
+            cluster.run(1_000);
+        }
+        assert_eq!(cluster.sent_like("start web").len(), 1, "case {case}: {:?}", cluster.sent);
+    }
+    assert_eq!(doubled, []);
 }
 
 #[test]
