@@ -52,6 +52,11 @@ pub enum HostsError {
     )]
     RemoteNodeHidden { node: String },
     #[error(
+        "Cluster node '{node}' does not run on the host that is authenticated under this name. \
+         First run 'pcs host auth {node} addr=ADDRESS' with the address of the cluster node"
+    )]
+    OtherHost { node: String },
+    #[error(
         "Node '{old}' still has this name in corosync.conf, rename it there with 'pcs cluster node \
          rename-corosync {old} {new}' first"
     )]

@@ -165,12 +165,11 @@ impl Session {
         let staying = self.reachable(peers(&known, &staying)?, request.offline)?;
         let leaving = self.reachable(leaving, request.offline)?;
         let reached = names(&leaving);
-        let hidden =
-            |cib: cib::Element| pengine::hidden_remote_nodes(&cib).map(str::to_owned).collect();
-        let remote_hosts: Vec<String> = self.cib().map(hidden).unwrap_or_default();
+        let remote_hosts = self.names_shared_with_remote_nodes();
         let mut remaining = [staying.as_slice(), &leaving].concat();
         self.require_newest_conf(&remaining, &conf)?;
         if !request.force {
+            self.require_member_hosts(&leaving, &remote_hosts)?;
             self.require_quorum_without(&reached)?;
             self.require_other_copy(&staying, &leaving)?;
             self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
@@ -217,6 +216,20 @@ impl Session {
         let is_left_in_cib = !self.remove_from_cib(&staying, &request.nodes)?;
         self.invalidate_cache();
         Ok(NodeRemoval { not_destroyed, is_left_in_cib })
+    }
+
+    /// Fails if a node with one of the `shared` names is online, but not on the host that is
+    /// authenticated under its name. That host is then the remote node's.
+    fn require_member_hosts(&self, hosts: &[RemoteHost], shared: &[String]) -> Result {
+        for host in hosts.iter().filter(|host| shared.contains(&host.name)) {
+            let mut nodes = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
+            if nodes.any(|one| one.name == host.name && one.kind.is_cluster_node() && one.online)
+                && self.running_nodes(slice::from_ref(host))?.0.is_empty()
+            {
+                return Err(HostsError::OtherHost { node: host.name.clone() }.into());
+            }
+        }
+        Ok(())
     }
 
     /// Returns those of `nodes` that are no longer `listed` in corosync.conf, but that the running

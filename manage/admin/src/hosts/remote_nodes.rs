@@ -266,6 +266,13 @@ impl Session {
         }
     }
 
+    /// Returns the names that a cluster node and a remote node both have, if the cluster runs.
+    pub(super) fn names_shared_with_remote_nodes(&mut self) -> Vec<String> {
+        let Ok(cib) = self.cib() else { return Vec::new() };
+        let configured = NameConflict::all(&cib).map(|conflict| conflict.name.to_string());
+        pengine::hidden_remote_nodes(&cib).map(str::to_owned).chain(configured).collect()
+    }
+
     /// Stops and disables the executor of `hosts`, and removes their key.
     fn stop_remote_hosts(&self, hosts: &[RemoteHost]) -> Result {
         self.control_executors(hosts, [ServiceAction::Disable, ServiceAction::Stop])?;
