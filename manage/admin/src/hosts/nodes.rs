@@ -221,12 +221,19 @@ impl Session {
     /// Fails if a node with one of the `shared` names is online, but not on the host that is
     /// authenticated under its name. That host is then the remote node's.
     fn require_member_hosts(&self, hosts: &[RemoteHost], shared: &[String]) -> Result {
-        for host in hosts.iter().filter(|host| shared.contains(&host.name)) {
+        for peer in hosts.iter().filter(|peer| shared.contains(&peer.name)) {
+            // A remote node's pcsd passes on its router's state, so ask for the host's own services.
+            let fields = Fields::new();
+            let request = send_request(peer, Request::Status, &fields, self.host().timeout());
+            let own = run(request)?
+                .ok()
+                .and_then(|reply| serde_json::from_str::<HostStatus>(&reply.body).ok());
             let mut nodes = self.status_if_responsive().into_iter().flat_map(|status| status.nodes);
-            if nodes.any(|one| one.name == host.name && one.kind.is_cluster_node() && one.online)
-                && self.running_nodes(slice::from_ref(host))?.0.is_empty()
+            if own.is_some_and(|status| !status.node.corosync)
+                && nodes
+                    .any(|one| one.name == peer.name && one.kind.is_cluster_node() && one.online)
             {
-                return Err(HostsError::OtherHost { node: host.name.clone() }.into());
+                return Err(HostsError::OtherHost { node: peer.name.clone() }.into());
             }
         }
         Ok(())
