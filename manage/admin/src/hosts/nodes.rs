@@ -194,11 +194,12 @@ impl Session {
                 self.drain(peer)?;
             }
             self.destroy_remains(slice::from_ref(peer), &Fields::new())?;
-            if remote_hosts.contains(&peer.name) {
-                // The host may be that of the remote node, whose executor needs the key for each connection.
-                let mut keys = self.cluster_keys()?;
-                keys.retain(|(kind, _)| *kind == FileKind::PacemakerAuthkey);
-                self.write_files(slice::from_ref(peer), &keys)?;
+            // The host may be that of the remote node, whose executor needs the key for each
+            // connection. A cluster that has never used a remote node may have no key.
+            if remote_hosts.contains(&peer.name)
+                && let Ok(key) = std::fs::read(self.host().paths.pacemaker_authkey())
+            {
+                self.write_files(slice::from_ref(peer), &[(FileKind::PacemakerAuthkey, key)])?;
             }
             remaining.retain(|other| other.name != peer.name);
             let name = slice::from_ref(&peer.name);
