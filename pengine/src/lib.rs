@@ -43,7 +43,8 @@ pub use read::node_status::{
     UNREACHABLE_ATTRIBUTE, lists_left_running,
 };
 pub use read::remote_names::{
-    NameConflict, all_history_ids, hidden_remote_nodes, history_ids, remote_nodes, replica_endpoint,
+    NameConflict, all_history_ids, cluster_node_named, hidden_remote_nodes, history_ids,
+    remote_nodes, replica_endpoint,
 };
 pub use read::remote_reach::{
     IF_ACTIVE, MAY_CONNECT_ATTRIBUTE, NEEDS_ROUTER_ATTRIBUTE, RESERVED_FOR_ATTRIBUTE,

@@ -67,10 +67,10 @@ fn a_resource_with_the_name_of_a_cluster_node_defines_no_node() {
 
 #[test]
 fn the_history_of_such_a_connection_does_not_affect_the_cluster_node() {
-    for resources in [format!("<primitive id='n-0' {REMOTE}/>"), String::new()] {
-        for rc in [0, 1] {
-            let input = cluster(&resources, &started("n-0", REMOTE, rc), "");
-            assert_eq!(plan(&input), ["Start db", "Stop n-0"], "{resources} {rc}");
+    for (name, rc) in [("n-0", 0), ("n-0", 1), ("N-0", 0), ("N-0", 1)] {
+        for resources in [format!("<primitive id='{name}' {REMOTE}/>"), String::new()] {
+            let input = cluster(&resources, &started(name, REMOTE, rc), "");
+            assert_eq!(plan(&input), ["Start db", &format!("Stop {name}")], "{resources} {rc}");
         }
     }
 }
@@ -78,19 +78,22 @@ fn the_history_of_such_a_connection_does_not_affect_the_cluster_node() {
 #[test]
 fn only_what_is_known_to_be_stopped_on_a_hidden_remote_node_starts() {
     let stopped = started("web", DUMMY, 0).replace("start", "stop");
-    let resources = format!("<primitive id='n-0' {REMOTE}/><primitive id='web' {DUMMY}/>");
-    for (history, expected) in [
-        (started("db", DUMMY, 0) + &stopped, &["Start web"][..]),
-        (stopped, &["Start web"]),
-        (String::new(), &[]),
-    ] {
-        let state = format!(
-            "<node_state id='n-0' uname='n-0' remote_node='true' in_ccm='true'><lrm id='n-0'>\
-             <lrm_resources>{history}</lrm_resources></lrm></node_state>"
-        );
-        let input = cluster(&resources, &started("n-0", REMOTE, 0), &state);
-        assert_eq!(plan(&input), expected, "{history}");
-        assert_eq!(pengine::hidden_remote_nodes(&input).collect::<Vec<_>>(), ["n-0"]);
+    for (name, rc) in [("n-0", 0), ("n-0", 1), ("N-0", 0), ("N-0", 1)] {
+        let resources = format!("<primitive id='{name}' {REMOTE}/><primitive id='web' {DUMMY}/>");
+        for (history, expected) in [
+            (started("db", DUMMY, 0) + &stopped, &["Start web"][..]),
+            (stopped.clone(), &["Start web"]),
+            (String::new(), &[]),
+        ] {
+            let state = format!(
+                "<node_state id='{name}' uname='{name}' remote_node='true' in_ccm='true'>\
+                 <lrm id='{name}'><lrm_resources>{history}</lrm_resources></lrm></node_state>"
+            );
+            let input = cluster(&resources, &started(name, REMOTE, rc), &state);
+            assert_eq!(plan(&input), expected, "{name} {rc} {history}");
+            assert_eq!(pengine::hidden_remote_nodes(&input).collect::<Vec<_>>(), [name]);
+            assert_eq!(pengine::cluster_node_named(&input, name), Some("n-0"));
+        }
     }
 }
 

@@ -26,6 +26,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
     scenario("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)).smoke(),
     scenario("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
+    scenario("a_name_conflict_from_corosync_conf_is_ended_by_removing_the_cluster_node", || {
+        with_remote_node(name_conflict)
+    }),
     scenario("a_guest_node_is_fenced_through_its_resource_or_its_host", || with_cluster(guest)),
 ];
 
@@ -286,4 +289,26 @@ fn guest(world: &mut World) -> TestResult {
     started(world, 4)?;
     world.until_absent(observer, "pcs status nodes", "inner")?;
     ensure(world.run_ok(host, executor)?.stdout == before, || "the guest was restarted".to_owned())
+}
+
+fn name_conflict(world: &mut World) -> TestResult {
+    const ADD_NODE: &str = r"sed -i 's/^nodelist {/&\n node {\n ring0_addr: ser4\n name: SER4\n nodeid: 4\n }/' /etc/corosync/corosync.conf";
+    let key = world.run_ok(REMOTE, "cksum /etc/pacemaker/authkey")?.stdout;
+    for host in 0..3 {
+        world.run_ok(host, ADD_NODE)?;
+    }
+    world.expect_output(0, "pcs cluster reload corosync 2>&1 || echo refused", &["refused"])?;
+    world.run_ok(0, "corosync-cfgtool -R")?;
+    let remedy = "pcs cluster node remove SER4";
+    world.until_output(0, "pcs status", &[remedy])?;
+    world.expect_output(0, "pcs cluster node remove-remote ser4 2>&1 || true", &[remedy])?;
+    let password = lab::cluster::PASSWORD;
+    world.run_ok(0, &format!("pcs host auth SER4 addr=ser4 -u hacluster -p {password}"))?;
+    world.run_ok(0, remedy)?;
+    world.expect_output(REMOTE, "cksum /etc/pacemaker/authkey", &[key.trim()])?;
+    world.until_output(0, "pcs status", &["RemoteOnline: [ ser4 ]"])?;
+    world.until_idle(0)?;
+    let entries = world.journal.entries_of("one")?;
+    ensure(entries.len() == 2, || format!("the resource was touched: {entries:?}"))?;
+    ensure(fencings(world, 0, "ser4")? == 0, || "ser4 was fenced".to_owned())
 }

@@ -124,7 +124,7 @@ mod tests {
         let errors: [Error; 19] = [
             HostsError::NotRenamed { old: node(), new: node() }.into(),
             HostsError::RemoteNodeLost { node: node() }.into(),
-            HostsError::RemoteNodeHidden { node: node() }.into(),
+            HostsError::RemoteNodeHidden { node: node(), member: node() }.into(),
             HostsError::RemoteNodeBusy { node: node() }.into(),
             HostsError::RemoteNodeUnmanaged { node: node(), resources: names() }.into(),
             HostsError::LastCopy { nodes: names() }.into(),

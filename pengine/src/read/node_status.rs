@@ -14,6 +14,7 @@ use crate::basics::role::Role;
 use crate::basics::rules::{Context, Pairs};
 use crate::basics::task;
 use crate::basics::values;
+use crate::read::remote_names::is_cluster_node;
 use crate::read::unpacked::Unpacked;
 use crate::state::cluster::{Cluster, QuorumPolicy};
 use crate::state::node::RouterNeed;
@@ -90,7 +91,12 @@ pub(crate) fn unpack(unpacked: &mut Unpacked) {
 /// either, because an orderly stop of it would count as proof that the node is empty.
 fn hold_resources_of_hidden_node(cluster: &mut Cluster, state: &Element) {
     let name = state.get("uname");
-    if cluster.node_of_state(state).is_some() || cluster.find_node(state.id(), name).is_none() {
+    let is_taken = || {
+        cluster.find_node(state.id(), name).is_some()
+            || (state.get("remote_node") == Some("true")
+                && name.is_some_and(|name| is_cluster_node(&cluster.document, name)))
+    };
+    if cluster.node_of_state(state).is_some() || !is_taken() {
         return;
     }
     let is_stopped = |history: &Element| {

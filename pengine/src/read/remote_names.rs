@@ -54,8 +54,7 @@ impl fmt::Display for NameConflict {
 pub fn hidden_remote_nodes(document: &Element) -> impl Iterator<Item = &str> {
     let states = document.child("status").into_iter().flat_map(Element::children);
     let used = states.filter(|one| one.get("remote_node") == Some("true"));
-    used.filter_map(|state| state.get("uname"))
-        .filter(|name| cluster_nodes(document).any(|node| node.get("uname") == Some(name)))
+    used.filter_map(|state| state.get("uname")).filter(|name| is_cluster_node(document, name))
 }
 
 fn cluster_nodes(document: &Element) -> impl Iterator<Item = &Element> {
@@ -63,13 +62,18 @@ fn cluster_nodes(document: &Element) -> impl Iterator<Item = &Element> {
     nodes.filter(|node| node.get("type") != Some("remote"))
 }
 
-/// Returns `true` if `name` identifies a cluster node. Fencing ignores the letter case of a name,
-/// and the scheduler also finds a node by its ID.
-pub(super) fn is_cluster_node(document: &Element, name: &str) -> bool {
-    cluster_nodes(document).any(|node| {
+/// Returns the name of the cluster node that `name` identifies. Fencing ignores the letter case of a
+/// name, and the scheduler also finds a node by its ID.
+pub fn cluster_node_named<'a>(document: &'a Element, name: &str) -> Option<&'a str> {
+    let node = cluster_nodes(document).find(|node| {
         node.id() == Some(name)
             || node.get("uname").is_some_and(|own| own.eq_ignore_ascii_case(name))
-    })
+    })?;
+    node.get("uname").or(node.id())
+}
+
+pub(super) fn is_cluster_node(document: &Element, name: &str) -> bool {
+    cluster_node_named(document, name).is_some()
 }
 
 /// Returns the remote and guest nodes that the primitives ask for and whose name is wanted, each

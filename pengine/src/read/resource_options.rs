@@ -3,7 +3,7 @@
 use crate::basics::pairs;
 use crate::basics::rules::{Context, Pairs};
 use crate::basics::values;
-use crate::read::remote_names::is_connection;
+use crate::read::remote_names::{is_cluster_node, is_connection};
 use crate::read::unpacked::{Unpacked, amounts};
 use crate::state::cluster::{MultipleActive, QuorumPolicy, Requires, Resource};
 
@@ -51,6 +51,7 @@ impl Unpacked {
         rsc.unique = !in_clone || unique_instances(&meta);
         // The history of a connection may remain after a cluster node has taken its name.
         rsc.is_remote = is_connection(&rsc.xml)
+            && !is_cluster_node(&self.cluster.document, &rsc.id)
             && self
                 .cluster
                 .find_node(Some(&rsc.id), Some(&rsc.id))

@@ -48,9 +48,9 @@ pub enum HostsError {
     IsClusterNode(pengine::NameConflict),
     #[error(
         "The resources of remote node '{node}' cannot be stopped while a cluster node has the same \
-         name. First run 'pcs cluster node remove {node}'"
+         name. First run 'pcs cluster node remove {member}'"
     )]
-    RemoteNodeHidden { node: String },
+    RemoteNodeHidden { node: String, member: String },
     #[error(
         "Cluster node '{node}' does not run on the host that is authenticated under this name. \
          First run 'pcs host auth {node} addr=ADDRESS' with the address of the cluster node"

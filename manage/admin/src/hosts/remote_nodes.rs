@@ -65,7 +65,8 @@ impl Session {
             && let Some(name) =
                 pengine::hidden_remote_nodes(&cib).find(|name| nodes.iter().any(|one| one == name))
         {
-            return Err(HostsError::RemoteNodeHidden { node: name.to_owned() }.into());
+            let member = pengine::cluster_node_named(&cib, name).unwrap_or(name).to_owned();
+            return Err(HostsError::RemoteNodeHidden { node: name.to_owned(), member }.into());
         }
         let is_member =
             |name: &mut String| NameConflict::all(&cib).any(|one| one.name.as_str() == name);
@@ -266,11 +267,14 @@ impl Session {
         }
     }
 
-    /// Returns the names that a cluster node and a remote node both have, if the cluster runs.
+    /// Returns the cluster nodes whose name a remote node also has, if the cluster runs.
     pub(super) fn names_shared_with_remote_nodes(&mut self) -> Vec<String> {
         let Ok(cib) = self.cib() else { return Vec::new() };
         let configured = NameConflict::all(&cib).map(|conflict| conflict.name.to_string());
-        pengine::hidden_remote_nodes(&cib).map(str::to_owned).chain(configured).collect()
+        let names = pengine::hidden_remote_nodes(&cib).map(str::to_owned).chain(configured);
+        names
+            .filter_map(|name| pengine::cluster_node_named(&cib, &name).map(str::to_owned))
+            .collect()
     }
 
     /// Stops and disables the executor of `hosts`, and removes their key.

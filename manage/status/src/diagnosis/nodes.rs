@@ -33,7 +33,8 @@ pub struct HostReport {
 pub(super) fn name_conflicts(cib: &Element) -> Vec<Problem> {
     let hidden: Vec<&str> = pengine::hidden_remote_nodes(cib).collect();
     let unused = NameConflict::all(cib).filter(|one| !hidden.contains(&one.name.as_str()));
-    hidden.iter().copied().map(hidden_node).chain(unused.map(unused_node)).collect()
+    let members = hidden.iter().filter_map(|name| pengine::cluster_node_named(cib, name));
+    members.map(hidden_node).chain(unused.map(unused_node)).collect()
 }
 
 fn hidden_node(name: &str) -> Problem {

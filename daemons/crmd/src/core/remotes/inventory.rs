@@ -74,8 +74,10 @@ impl Facts<'_> {
     /// Returns `true` if a cluster node has taken the name of a remote node. No plan probes that
     /// remote node, so its history proves nothing.
     fn is_hidden(&self, node: NodeId) -> bool {
-        let mut names = self.config.options().nodes.values();
-        self.remotes.get(node).is_some_and(|remote| names.any(|name| name == remote.name()))
+        let known = self.remotes.get(node).zip(self.config.document());
+        known.is_some_and(|(remote, document)| {
+            pengine::cluster_node_named(document, remote.name().as_str()).is_some()
+        })
     }
 
     /// Returns `true` if any resource may be started by hand on a node.
@@ -83,13 +85,19 @@ impl Facts<'_> {
     /// The node's mark follows only with the next plan, so this also reads the settings. Only the mark
     /// shows a maintenance that the node has from its router.
     fn may_be_in_maintenance(&self, node: NodeId) -> bool {
+        self.is_in_maintenance(node) || self.has_maintenance_setting(node)
+    }
+
+    /// Returns `true` if the settings of a node, its connection or its container leave its resources
+    /// to the operator.
+    pub(super) fn has_maintenance_setting(&self, node: NodeId) -> bool {
         let manual = &self.config.options().manual_control;
         let is_configured = |remote: &Remote| {
-            manual.has_node(remote.name().as_str())
-                || manual.has_resource(remote.name().as_str())
+            manual.has_resource(remote.name().as_str())
                 || remote.container().is_some_and(|id| manual.has_resource(id.as_str()))
         };
-        self.is_in_maintenance(node)
+        self.config.options().maintenance
+            || manual.has_node(self.name(node).as_str())
             || self.attributes.get(node, "maintenance").is_some_and(model::is_true)
             || self.remotes.get(node).is_some_and(is_configured)
     }
