@@ -62,8 +62,16 @@ pub(crate) fn check_free(env: &mut Environment<'_>, name: Option<&str>, address:
     // then serves as the address.
     let is_address =
         |name: &str| address.is_none() && addresses(&env.cib).iter().any(|a| a == name);
+    // The attributes of a former remote node may remain in an entry with its name.
+    let is_leftover = |name: &str| {
+        let mut nodes =
+            env.cib.at(&["configuration", "nodes"]).into_iter().flat_map(Element::children);
+        nodes.any(|node| node.id() == Some(name) && node.get("type") == Some("remote"))
+    };
     let is_taken = |name: &&str| {
-        ids::exists(&env.cib, name) || names(&env.cib).iter().any(|n| n == name) || is_address(name)
+        (ids::exists(&env.cib, name) && !is_leftover(name))
+            || names(&env.cib).iter().any(|n| n == name)
+            || is_address(name)
     };
     let name = name.filter(is_taken).map(str::to_owned);
     let address = address.filter(|address| addresses(&env.cib).iter().any(|a| a == address));

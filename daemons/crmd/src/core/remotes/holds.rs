@@ -63,14 +63,15 @@ impl UnknownRemote<'_> {
 
 impl Facts<'_> {
     /// Returns the remote nodes that may run resources of which the scheduler knows nothing, and
-    /// that it would not fence. They were removed, or they have no history and are in maintenance or
-    /// on a stopped host.
+    /// that it would not fence. They were removed, they are closed guests, or they have
+    /// no history and are in maintenance or on a stopped host.
     pub(super) fn unaccounted_remotes(&self) -> impl Iterator<Item = (NodeId, &Remote)> {
         let options = self.config.options();
         let is_unaccounted = move |(node, remote): &(NodeId, &Remote)| {
             let is_left_running = || remote.container().is_some_and(|id| self.is_left_running(id));
             let is_hidden = || {
                 !options.remotes.contains_key(remote.name())
+                    || self.is_closed_guest(*node, remote)
                     || ((self.is_in_maintenance(*node) || is_left_running())
                         && self.history_of(*node).is_none())
             };

@@ -130,6 +130,32 @@ impl Facts<'_> {
         }
     }
 
+    /// Returns `true` for a running guest whose connection was stopped while resources stayed there,
+    /// as after a forced removal.
+    pub(super) fn is_closed_guest(&self, node: NodeId, remote: &Remote) -> bool {
+        let is_managed_on = |container: &ResourceId, host: NodeId| {
+            is_active(self.status(), host, container.as_str())
+                && !self.has_maintenance_setting(host)
+        };
+        let runs = |container: &ResourceId| {
+            self.hosts_any_resource(container)
+                && self.nodes.view().members.keys().any(|host| is_managed_on(container, *host))
+        };
+        self.has_mark(node, RemoteMark::Closed)
+            && !self.has_maintenance_setting(node)
+            && remote.container().is_some_and(runs)
+    }
+
+    /// Hides the history of each [closed guest](Self::is_closed_guest), so that the plan connects to
+    /// it if it is added again. The scheduler restarts an offline guest with an active resource.
+    pub(super) fn hide_closed_guests(&self, section: &mut Arc<Element>) {
+        for (node, remote) in self.unaccounted_remotes() {
+            if self.is_closed_guest(node, remote) {
+                status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
+            }
+        }
+    }
+
     /// Shows a forgotten node as absent until the history of its connection is deleted, too.
     ///
     /// The scheduler derives a node from that history, and would plan probes there that cannot run.

@@ -341,3 +341,48 @@ fn a_guest_that_was_removed_and_confirmed_off_is_added_again_without_a_restart()
     assert_eq!(cluster.sent_like("start inner"), ["start inner on ser2"]);
     assert!(cluster.world.controller.members.is_responsive(cluster.id("inner")));
 }
+
+/// Returns a cluster in which the guest `inner` was removed while `web` was left running there.
+fn with_removed_guest() -> Cluster {
+    let (vm, unmanaged) = (WEB.replace("web", "vm"), primitive("web", &[("is-managed", "false")]));
+    let homes = [("vm", "ser2"), ("web", "inner")];
+    let mut cluster = Cluster::new(&[GUEST, WEB], &homes);
+    for (resources, count) in [([GUEST, &unmanaged], 2), ([&vm, &unmanaged], 1), ([&vm, WEB], 1)] {
+        cluster.configure(&resources, &homes[..count]);
+        cluster.run(1_000);
+    }
+    assert_eq!(stopped(&cluster), ["inner"]);
+    cluster.sent.clear();
+    cluster
+}
+
+#[test]
+fn a_guest_that_is_added_again_keeps_running_with_its_resources() {
+    for (home, has_new_dc) in [("inner", false), ("inner", true), ("ser3", false), ("ser3", true)] {
+        let mut cluster = with_removed_guest();
+        if has_new_dc {
+            cluster.replace_dc();
+            cluster.run(1_000);
+        }
+        cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", home)]);
+        cluster.run(60_000);
+        let moves = usize::from(home != "inner");
+        assert_eq!(stopped(&cluster), ["web"][..moves], "{home} {has_new_dc}: {:?}", cluster.sent);
+        assert_eq!(cluster.sent_like("start web").len(), moves, "{:?}", cluster.sent);
+        let hosts: Vec<_> = cluster.active.iter().filter(|(_, id)| id == "web").collect();
+        assert_eq!(hosts, [&(home.to_owned(), "web".to_owned())]);
+    }
+}
+
+#[test]
+fn the_resources_of_a_guest_that_is_added_again_wait_for_its_connection() {
+    let mut cluster = with_removed_guest();
+    cluster.slow.push("start inner");
+    cluster.configure(&[GUEST, WEB], &[("vm", "ser2"), ("web", "ser3")]);
+    cluster.run(30_000);
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    cluster.slow.clear();
+    cluster.run(5_000);
+    assert_eq!(stopped(&cluster), ["web"]);
+    assert_eq!(cluster.sent_like("start web"), ["start web on ser3"]);
+}
