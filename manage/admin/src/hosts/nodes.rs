@@ -168,8 +168,8 @@ impl Session {
         let remote_hosts = self.names_shared_with_remote_nodes();
         let mut remaining = [staying.as_slice(), &leaving].concat();
         self.require_newest_conf(&remaining, &conf)?;
+        self.require_member_hosts(&leaving, &remote_hosts)?;
         if !request.force {
-            self.require_member_hosts(&leaving, &remote_hosts)?;
             self.require_quorum_without(&reached)?;
             self.require_other_copy(&staying, &leaving)?;
             self.require_lockspaces_released(&Nodes::Named(request.nodes.clone()), true)?;
