@@ -24,6 +24,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("the_forced_removal_of_a_lost_remote_node_warns_and_returns_unfenced", || {
         with_remote_node(removed_while_lost)
     }),
+    scenario("a_remote_node_that_is_removed_in_maintenance_mode_is_emptied_afterwards", || {
+        with_remote_node(removed_in_maintenance)
+    }),
     scenario("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)).smoke(),
     scenario("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
     scenario("a_name_conflict_from_corosync_conf_is_ended_by_removing_the_cluster_node", || {
@@ -177,6 +180,15 @@ fn removed_while_lost(world: &mut World) -> TestResult {
     ensure(world.journal.count("one", "start begin")? == 1, || "it started unfenced".to_owned())?;
     world.power.set_broken(false)?;
     world.wait_moved(0, "one", REMOTE).map(drop)
+}
+
+fn removed_in_maintenance(world: &mut World) -> TestResult {
+    world.run_ok(0, "pcs property set maintenance-mode=true")?;
+    world.expect_output(0, "pcs cluster node remove-remote ser4 --force", &["stays connected"])?;
+    world.run_ok(0, "pcs property unset maintenance-mode")?;
+    world.wait_moved(0, "one", REMOTE)?;
+    ensure(world.journal.count("one", "stop end")? == 1, || "it was not stopped".to_owned())?;
+    world.check_no_fencing(0)
 }
 
 fn orderly(world: &mut World) -> TestResult {

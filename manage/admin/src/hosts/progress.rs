@@ -145,6 +145,10 @@ pub enum HostProgress {
     RemoteHostsUnknown {
         hosts: Vec<String>,
     },
+    /// The cluster keeps its connection to a removed remote node, so its executor is left running.
+    RemovedNodeInUse {
+        node: String,
+    },
     /// The host of a remote node is skipped, because its name is that of a cluster node.
     RemoteHostIsMember {
         host: String,
@@ -292,6 +296,13 @@ impl fmt::Display for HostProgress {
                 "Warning: {node} is removed, but may still run resources, which start elsewhere only \
                  when it is confirmed off. Unless the cluster fences it, switch it off and run 'pcs \
                  stonith confirm {node}'"
+            ),
+            Self::RemovedNodeInUse { node } => write!(
+                f,
+                "Warning: {node} is removed, but the cluster stays connected to it until the \
+                 maintenance ends, and then moves its resources. Afterwards stop and disable the \
+                 service {} there",
+                Service::Remote
             ),
             Self::RemoteHostIsMember { host } => write!(
                 f,

@@ -1,7 +1,7 @@
 //! Sets up and takes down the hosts of remote nodes and guest nodes, and creates their key.
 
 use std::io::ErrorKind;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use cib::Element;
 use model::NodeName;
@@ -21,6 +21,10 @@ use crate::{DEFAULT_WAIT_TIMEOUT, Error, Progress, Result, Session};
 
 /// The interval at which a removal checks whether its node is lost.
 const LOSS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The time to wait for the report that a connection is closed, and the interval between the checks.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+const CLOSE_POLL: Duration = Duration::from_millis(50);
 
 impl Session {
     /// Adds the remote or guest node `name` with the edit `add`, which gets its default address. In
@@ -76,7 +80,7 @@ impl Session {
         if !force {
             self.check_remote_removal(&nodes)?;
         }
-        let hosts = self.hosts_of_remote_nodes(&nodes, offline)?;
+        let mut hosts = self.hosts_of_remote_nodes(&nodes, offline)?;
         // A name that matches several nodes is refused below, and must not empty any of them.
         if !force && nodes.len() == 1 {
             self.empty_remote_nodes(&nodes)?;
@@ -95,7 +99,38 @@ impl Session {
             None if must_wait => self.wait_for_removed_nodes(&nodes)?,
             None => {}
         }
+        if must_wait {
+            let connected = self.report_removed_nodes(&nodes)?;
+            // The end of an executor that is in use would count as a failure of its node.
+            hosts.retain(|host| !connected.contains(&host.name));
+        }
         if hosts.is_empty() { Ok(()) } else { self.stop_remote_hosts(&hosts) }
+    }
+
+    /// Warns of each of the removed remote nodes `names` that may still run resources. Returns those
+    /// that are still connected, as they are in maintenance mode.
+    fn report_removed_nodes(&mut self, names: &[String]) -> Result<Vec<String>> {
+        // A router reports the end of a connection a moment after the result of its stop.
+        let deadline = Instant::now() + CLOSE_TIMEOUT;
+        let (info, connected) = loop {
+            self.invalidate_cache();
+            let info = self.cluster()?.info()?;
+            let open = info.remote_nodes.iter().filter(|one| one.is_connected);
+            let connected: Vec<String> =
+                open.map(|one| one.name.clone()).filter(|name| names.contains(name)).collect();
+            if connected.is_empty() || Instant::now() >= deadline {
+                break (info, connected);
+            }
+            self.cluster()?.pause(CLOSE_POLL);
+        };
+        for node in names.iter().cloned() {
+            if connected.contains(&node) {
+                self.notify(HostProgress::RemovedNodeInUse { node });
+            } else if info.is_remote_lost(&node) {
+                self.notify(HostProgress::RemovedNodeLost { node });
+            }
+        }
+        Ok(connected)
     }
 
     /// Returns those hosts of remote nodes that respond. A dry run returns none.
@@ -218,7 +253,7 @@ impl Session {
 
     /// Waits until the cluster has stopped the resources of the removed remote nodes `names`.
     ///
-    /// If a node is lost, warns and returns. The cluster would not become idle before that node is
+    /// Returns early if a node is lost. The cluster would not become idle before that node is
     /// confirmed off.
     fn wait_for_removed_nodes(&mut self, names: &[String]) -> Result {
         let mut remaining = DEFAULT_WAIT_TIMEOUT;
@@ -226,11 +261,7 @@ impl Session {
             let is_idle = self.cluster()?.wait_idle(LOSS_INTERVAL)?;
             self.invalidate_cache();
             let info = self.cluster()?.info()?;
-            if let Some(node) = names.iter().find(|name| info.is_remote_lost(name)) {
-                self.notify(HostProgress::RemovedNodeLost { node: node.clone() });
-                return Ok(());
-            }
-            if is_idle {
+            if is_idle || names.iter().any(|name| info.is_remote_lost(name)) {
                 return Ok(());
             }
             remaining = remaining.checked_sub(LOSS_INTERVAL).ok_or(Error::Timeout)?;
