@@ -9,6 +9,7 @@ mod api;
 pub mod assets;
 mod change;
 mod context;
+mod draft;
 mod failure;
 mod form;
 pub mod login;

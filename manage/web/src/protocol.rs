@@ -51,14 +51,19 @@ impl User {
     }
 }
 
-/// The secrets of one log-in.
+/// The secrets and the state of one log-in.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Login {
     /// The value that each form of this log-in must send back.
     pub form_token: String,
     /// The key that encrypts the state that travels in hidden fields. It never leaves the host.
     pub seal_key: [u8; 32],
+    /// The edits that the user has collected but not applied, encrypted with `seal_key`.
+    pub draft: Option<String>,
 }
+
+/// The size limit of [`Login::draft`] in bytes.
+pub const DRAFT_MAX: usize = 256 << 10;
 
 impl std::fmt::Debug for Login {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -82,6 +87,8 @@ pub enum Frame {
     Response { status: u16, headers: Vec<(String, String)> },
     /// The request has become a task. pcsd responds with the task's address.
     Started { title: String, next: String },
+    /// Replaces [`Login::draft`], unless another request has changed it. It may precede any frame.
+    Draft { old: Option<String>, new: Option<String> },
     /// A finished step or a warning of the task.
     Message(String),
     /// The actions for which the task is waiting now.

@@ -118,7 +118,7 @@ pub(super) fn create_an_address_and_a_service(
     world.until_idle(0)
 }
 
-fn choose_agent(browser: &mut Browser, search: &str, agent: &str) -> TestResult {
+pub(super) fn choose_agent(browser: &mut Browser, search: &str, agent: &str) -> TestResult {
     browser.click("Resources")?;
     browser.click("Add a resource")?;
     browser.fill("Search agents", search)?;

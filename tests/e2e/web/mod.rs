@@ -6,6 +6,7 @@ mod balancing;
 mod browser;
 mod changes;
 mod diagnosis;
+mod draft;
 mod driver;
 mod failures;
 mod screenshots;
@@ -53,6 +54,10 @@ pub(crate) const TESTS: &[Scenario] = &[
                 diagnosis::find_out_why_a_resource_moved,
             ],
         )
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_edits_are_drafted", || {
+        in_a_shop(2, tasks![draft::apply_a_draft])
     })
     .needs(BROWSING),
     scenario("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {

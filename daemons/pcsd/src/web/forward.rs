@@ -16,6 +16,7 @@ use web::protocol::{self, API_PREFIX, Frame, REFRESH_HEADER, Task, User};
 
 use super::guard::{is_reading, target, text};
 use super::response::Refusal;
+use super::sessions::SessionKey;
 use super::state::{Shared, Visitor, lock};
 use super::tasks::unknown_outcome;
 use super::worker::{Priority, Worker};
@@ -50,7 +51,8 @@ pub(super) async fn handle(
         body::discard(body).await;
         shared.readers.run(&request, Priority::Interactive).await?.into_response()
     } else {
-        change(shared, &head, request, body).await?
+        let login = visitor.session().map(|session| session.key.clone());
+        change(shared, &head, request, login, body).await?
     };
     if !is_denied && response.status() == StatusCode::FORBIDDEN {
         log_denial(&visitor, &head);
@@ -93,6 +95,7 @@ async fn change(
     shared: Arc<Shared>,
     head: &Parts,
     request: protocol::Request,
+    login: Option<SessionKey>,
     body: Body,
 ) -> Result<Response, Refusal> {
     let slot = lock(&shared.writers).admit(&request.user.name);
@@ -108,7 +111,7 @@ async fn change(
     let id = hex(&random::<16>()?);
     let (reply, response) = oneshot::channel();
     tokio::spawn(async move {
-        if let Err(error) = supervise(&shared, &request, body, &id, reply).await {
+        if let Err(error) = supervise(&shared, &request, login.as_ref(), body, &id, reply).await {
             tracing::error!(
                 user = request.user.name,
                 "a change from the web has no result: {error}"
@@ -141,13 +144,14 @@ fn check_content_type(head: &Parts) -> Result<(), Refusal> {
 async fn supervise(
     shared: &Shared,
     request: &protocol::Request,
+    login: Option<&SessionKey>,
     body: Vec<u8>,
     id: &str,
     reply: oneshot::Sender<Response>,
 ) -> std::io::Result<()> {
     let mut worker = Worker::start_change(request, &body).await?;
     drop(body);
-    let head = worker.frame().await?;
+    let head = next_frame(&mut worker, shared, login).await?;
     let Frame::Started { title, next } = &head else {
         let _hung_up = reply.send(worker.response(head).await?.into_response());
         return Ok(());
@@ -155,12 +159,28 @@ async fn supervise(
     let task = lock(&shared.tasks).start(id, &request.user.name, title, next);
     tracing::info!(user = request.user.name, change = task.title, "started a change from the web");
     let _hung_up = reply.send(accepted(request, &task));
-    while let Ok(frame) = worker.frame().await {
+    while let Ok(frame) = next_frame(&mut worker, shared, login).await {
         lock(&shared.tasks).update(id, frame, Instant::now());
     }
     lock(&shared.tasks).close(id, Instant::now());
     worker.wait().await;
     Ok(())
+}
+
+/// Reads the next frame of a worker, and stores the changes of the draft that precede it.
+async fn next_frame(
+    worker: &mut Worker,
+    shared: &Shared,
+    login: Option<&SessionKey>,
+) -> std::io::Result<Frame> {
+    loop {
+        match (worker.frame().await?, login) {
+            (Frame::Draft { old, new }, Some(key)) => {
+                lock(&shared.sessions).replace_draft(key, old.as_deref(), new);
+            }
+            (frame, _) => return Ok(frame),
+        }
+    }
 }
 
 /// Returns the response that points to a new task.

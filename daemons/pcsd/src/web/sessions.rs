@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use axum::http::{HeaderMap, header};
 use tokio::sync::watch;
-use web::protocol::Login;
+use web::protocol::{DRAFT_MAX, Login};
 
 use crate::users::{NoRandomness, hex, random};
 
@@ -72,7 +72,7 @@ impl Sessions {
     /// Starts a log-in, and returns the value of its cookie.
     pub(super) fn start(&mut self, user: &str, now: Instant) -> Result<String, NoRandomness> {
         let cookie = hex(&random::<32>()?);
-        let secrets = Login { form_token: hex(&random::<32>()?), seal_key: random()? };
+        let secrets = Login { form_token: hex(&random::<32>()?), seal_key: random()?, draft: None };
         self.expire(now);
         if self.entries.len() >= SESSIONS_MAX {
             self.evict();
@@ -94,6 +94,21 @@ impl Sessions {
         self.expire(now);
         if let Some(entry) = self.entries.get_mut(key) {
             entry.last_action = now;
+        }
+    }
+
+    /// Replaces the draft of a log-in if it is still `old`.
+    pub(super) fn replace_draft(
+        &mut self,
+        key: &SessionKey,
+        old: Option<&str>,
+        new: Option<String>,
+    ) {
+        if let Some(Entry { session, .. }) = self.entries.get_mut(key)
+            && session.secrets.draft.as_deref() == old
+            && new.as_ref().is_none_or(|text| text.len() <= DRAFT_MAX)
+        {
+            session.secrets.draft = new;
         }
     }
 
@@ -145,6 +160,16 @@ mod tests {
         assert!(sessions.get(&watching, now + HOUR).is_none());
         assert!(removal.has_changed().is_err());
         assert!(sessions.get(&working, now + HOUR).is_some());
+    }
+
+    #[test]
+    fn a_draft_is_replaced_only_if_it_is_unchanged_and_the_new_one_fits() {
+        let (mut sessions, now) = (Sessions::new(HOUR), Instant::now());
+        let key = SessionKey::of(&sessions.start("ann", now).unwrap());
+        sessions.replace_draft(&key, None, Some("first".to_owned()));
+        sessions.replace_draft(&key, None, Some("stale".to_owned()));
+        sessions.replace_draft(&key, Some("first"), Some("x".repeat(DRAFT_MAX + 1)));
+        assert_eq!(sessions.get(&key, now).unwrap().secrets.draft.as_deref(), Some("first"));
     }
 
     #[test]

@@ -80,7 +80,7 @@ impl Tasks {
                 task.state = if error.is_some() { TaskState::Failed } else { TaskState::Done };
                 (task.waiting, task.error, *end) = (None, error, Some(now));
             }
-            Frame::Response { .. } | Frame::Started { .. } => {}
+            Frame::Response { .. } | Frame::Started { .. } | Frame::Draft { .. } => {}
         }
     }
 

@@ -4,6 +4,7 @@
 //! An action with a danger or without a simulation needs a sentence in `effects`.
 
 mod apply;
+mod assume;
 mod culprits;
 mod edit;
 mod effects;
@@ -28,6 +29,7 @@ use action::Action;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use assume::Assumption;
 pub use error::{ActionError, FieldError};
 pub use perform::{Done, Modifiers};
 pub use quorum::of_missing_nodes;

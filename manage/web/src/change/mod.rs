@@ -1,5 +1,6 @@
 //! The steps of every change: the plan, "Apply", and the progress.
 
+mod draft_view;
 mod plan_view;
 mod task_view;
 
@@ -9,6 +10,7 @@ use admin::action::{Change, ChangePlan};
 use serde::{Deserialize, Serialize};
 
 use crate::context::Context;
+use crate::draft::{self, Draft};
 use crate::failure::{Failure, FailureKind, Result};
 use crate::reply::{Page, Reply};
 use crate::route::Route;
@@ -17,6 +19,9 @@ use crate::url;
 pub(crate) const ROUTES: &[Route] = &[
     Route::post("/plan", plan_action),
     Route::post("/apply", apply),
+    Route::get(draft::PATH, draft_view::show),
+    Route::post("/draft/add", draft_view::add),
+    Route::post("/draft/remove", draft_view::remove),
     Route::get("/tasks/{id}", task_view::show),
 ];
 
@@ -30,6 +35,15 @@ pub(crate) struct Proposal {
     back: String,
     /// The page that shows the result.
     next: String,
+    /// The origin of `change`, if it includes the draft.
+    drafted: Option<Drafted>,
+}
+
+/// A draft, and the edit that follows it in a [`Proposal`].
+#[derive(Debug, Serialize, Deserialize)]
+struct Drafted {
+    draft: Draft,
+    edit: Option<Change>,
 }
 
 /// The plan of a [`Proposal`].
@@ -49,12 +63,36 @@ impl maud::Render for Preview {
 
 impl Proposal {
     pub(crate) fn new(change: Change, back: String, next: String) -> Self {
-        Self { change, version: None, back, next }
+        Self { change, version: None, back, next, drafted: None }
+    }
+
+    fn of_draft(draft: Draft, edit: Option<Change>, next: String) -> Self {
+        let change = edit.iter().cloned().fold(draft.clone(), Draft::with).change();
+        let drafted = Some(Drafted { draft, edit });
+        Self { drafted, ..Self::new(change, draft::PATH.to_owned(), next) }
+    }
+
+    /// Returns the part of the change that can be added to the draft.
+    fn edit(&self) -> Option<&Change> {
+        let own = self.drafted.as_ref().map_or(Some(&self.change), |one| one.edit.as_ref());
+        own.filter(|one| one.is_edit() && one.confirmation().is_none())
     }
 
     /// Plans the change, and renders the plan with the button "Apply".
+    ///
+    /// An edit that is refused alone may need the draft, and is then planned together with it.
     pub(crate) fn show(self, context: &mut Context) -> Result<Page> {
-        self.show_with(context, None)
+        let draft = Draft::of(context);
+        let edit = self.edit().filter(|_| !draft.is_empty()).cloned();
+        let (back, next) = (self.back.clone(), self.next.clone());
+        match (self.show_with(context, None), edit) {
+            (Err(_), Some(edit))
+                if draft::assuming(context, |context| context.session.is_dry_run()) =>
+            {
+                Self { back, ..Self::of_draft(draft, Some(edit), next) }.show_with(context, None)
+            }
+            (result, _) => result,
+        }
     }
 
     /// Plans the change for a page that has its own form and buttons.
@@ -77,6 +115,8 @@ impl Proposal {
             warnings,
             sealed,
             back: &self.back,
+            is_draftable: self.edit().is_some(),
+            includes_draft: self.drafted.is_some(),
             notice,
         };
         Ok(view.render(context))
@@ -115,6 +155,9 @@ fn plan_action(context: &mut Context) -> Result<Reply> {
 fn apply(context: &mut Context) -> Result<Reply> {
     let proposal: Proposal = context.unseal("proposal")?;
     check_rights(context, &proposal.change)?;
+    if proposal.drafted.as_ref().is_some_and(|one| one.draft != Draft::of(context)) {
+        return Ok(Reply::Redirect(draft::PATH.to_owned()));
+    }
     if proposal.change.confirmation().is_some_and(|name| name != context.form.text("confirmation"))
     {
         return Ok(proposal.show_with(context, Some(plan_view::Notice::WrongName))?.into());
@@ -128,7 +171,12 @@ fn apply(context: &mut Context) -> Result<Reply> {
         }
         result => result?,
     }
-    let Proposal { change, next, .. } = proposal;
-    context.run_task(change.title(), next, |session| Ok(session.apply_and_settle(&change)?));
+    let Proposal { change, next, drafted, .. } = proposal;
+    let applied = drafted.and_then(|_| draft::Applied::watch(context));
+    context.run_task(change.title(), next, |session| {
+        let result = session.apply_and_settle(&change);
+        applied.into_iter().for_each(|draft| draft.end(session, result.is_ok()));
+        Ok(result?)
+    });
     Ok(Reply::Task)
 }

@@ -8,6 +8,7 @@ use maud::{Markup, html};
 use pcs::plan::{Consequence, Stage};
 
 use crate::context::Context;
+use crate::draft::Draft;
 use crate::failure::Failure;
 use crate::reply::{Mode, Page};
 use crate::ui::{self, State};
@@ -33,6 +34,9 @@ pub(super) struct PlanView<'a> {
     pub(super) sealed: String,
     pub(super) back: &'a str,
     pub(super) notice: Option<Notice>,
+    /// `true` if the change can be added to the draft.
+    pub(super) is_draftable: bool,
+    pub(super) includes_draft: bool,
 }
 
 impl PlanView<'_> {
@@ -44,6 +48,8 @@ impl PlanView<'_> {
                     strong { "The configuration has changed in the meantime." } " Nothing was applied. This is the new plan."
                 }
             }
+            @if self.includes_draft { p.notice.warning { "This plan includes all changes of your draft." } }
+            @else if !Draft::of(context).is_empty() { p.secondary { "This plan does not include your draft." } }
             (describe(self.plan, &self.warnings))
             form method="post" action="/apply" data-fetch {
                 (ui::token(context))
@@ -51,6 +57,9 @@ impl PlanView<'_> {
                 @if let Some(name) = self.change.confirmation() { (self.confirmation(name)) }
                 div.buttons.footer {
                     @if !is_empty { button.primary { "Apply" } }
+                    @if self.is_draftable && (!is_empty || !Draft::of(context).is_empty()) {
+                        button formaction="/draft/add" { "Add to the draft" }
+                    }
                     a.button href=(self.back) data-close="always" { @if is_empty { "Close" } @else { "Cancel" } }
                 }
             }

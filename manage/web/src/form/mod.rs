@@ -17,9 +17,9 @@ use crate::change::Proposal;
 use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::reply::{Mode, Page, Reply, Section};
-use crate::ui;
 use crate::values::Options;
 use crate::values::Values;
+use crate::{draft, ui};
 
 /// A form at `/forms/NAME`. The query of that address tells it what to work on.
 #[derive(Clone, Copy, Debug)]
@@ -114,7 +114,7 @@ impl Group {
 impl Form {
     /// Renders the form with its initial values.
     pub(crate) fn show(&self, context: &mut Context) -> Result<Reply> {
-        let view = (self.view)(context)?;
+        let view = draft::assuming(context, self.view)?;
         let mut state = FormState::default();
         for field in view.fields().filter(|field| !field.kind.is_secret()) {
             field.values.iter().for_each(|value| state.initial.push(&field.name, value));
@@ -125,7 +125,7 @@ impl Form {
     /// Shows the plan of a submitted form, or the form with its errors.
     pub(crate) fn plan(&self, context: &mut Context) -> Result<Reply> {
         let (mut state, mut view): (FormState, _) =
-            (context.unseal("_state")?, (self.view)(context)?);
+            (context.unseal("_state")?, draft::assuming(context, self.view)?);
         let mut values = context.form.clone();
         for field in view.groups.iter_mut().flat_map(|group| &mut group.fields) {
             state.keep_secret(field, &mut values);
@@ -137,7 +137,8 @@ impl Form {
             field.is_edited = values.raw(&field.name) != state.initial.raw(&field.name);
         }
         let input = Input { values, initial: state.initial.clone() };
-        let planned = (self.submit)(context, &input).and_then(|Submission { actions, next }| {
+        let submitted = draft::assuming(context, |context| (self.submit)(context, &input));
+        let planned = submitted.and_then(|Submission { actions, next }| {
             let change = Change { actions, force: input.values.flag("_force") };
             Proposal::new(change, context.request.target.clone(), next).show(context)
         });

@@ -8,6 +8,7 @@ use status::problem::Severity;
 use super::{State, count};
 use crate::assets::{ICON, SCRIPT, STYLE};
 use crate::context::Context;
+use crate::draft::{self, Draft};
 use crate::reply::{Mode, Page, Section};
 
 /// Renders an HTML document with the style sheet and the script.
@@ -58,6 +59,7 @@ pub(crate) fn render(context: &mut Context, page: &Page) -> Markup {
                 }
             }
             @if let Some(status) = status { (summary(status)) }
+            (draft_notice(context))
             (stale_notice(context, status, &host))
         }
         main #main data-mode=(mode) tabindex="-1" {
@@ -121,6 +123,19 @@ fn summary(status: &ClusterStatus) -> Markup {
             li { @if summary.fencing { "fencing on" } @else { (State::Warning.label("fencing off")) } }
             li.updated { "as of " (super::time(status.state.time)) " " (zone.strftime("%Z")) }
         } }
+    }
+}
+
+/// Renders the reminder of edits that are collected but not applied.
+fn draft_notice(context: &Context) -> Markup {
+    let Draft(edits) = Draft::of(context);
+    html! {
+        @if !edits.is_empty() && context.request.target != draft::PATH {
+            p #draft .notice.warning {
+                a href=(draft::PATH) { "Your draft" } " has " (count(edits.len(), "change"))
+                ". Forms include the draft; the cluster does not until you apply it."
+            }
+        }
     }
 }
 

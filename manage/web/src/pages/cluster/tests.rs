@@ -28,7 +28,7 @@ fn with_context<T>(target: &str, work: impl FnOnce(&mut Context) -> T) -> T {
         content_type: None,
         if_match: None,
         user: User { name: "hacluster".to_owned(), may_write: true },
-        login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32] }),
+        login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32], draft: None }),
         task: None,
     };
     let host =

@@ -158,7 +158,11 @@ mod tests {
             content_type: None,
             if_match: None,
             user: User { name: "hacluster".to_owned(), may_write: true },
-            login: Some(crate::protocol::Login { form_token: "t".to_owned(), seal_key: [0; 32] }),
+            login: Some(crate::protocol::Login {
+                form_token: "t".to_owned(),
+                seal_key: [0; 32],
+                draft: None,
+            }),
             task: None,
         };
         let (source, host) = (admin::Source::File(file), admin::Host::new("test"));

@@ -43,7 +43,7 @@ impl Cluster {
             content_type: None,
             if_match: None,
             user: User { name: self.1.to_owned(), may_write: true },
-            login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32] }),
+            login: Some(Login { form_token: "token".to_owned(), seal_key: [7; 32], draft: None }),
             task: None,
         };
         let source = Source::File(self.0.path().join("cib.xml"));
