@@ -25,7 +25,7 @@ esac
 "#;
 
 /// Returns a test directory with all agents that the tests use.
-fn home() -> TestDir {
+pub(crate) fn home() -> TestDir {
     let home = TestDir::new();
     // The library would look for a built-in agent in the running program, which is the test.
     let director =
@@ -43,7 +43,7 @@ fn home() -> TestDir {
 }
 
 /// Runs the calling test in a child process, because only `OCF_ROOT` can select the agents.
-fn with_agents(test: impl FnOnce()) {
+pub(crate) fn with_agents(test: impl FnOnce()) {
     if std::env::var_os(CHILD).is_some() {
         return test();
     }
@@ -58,7 +58,7 @@ fn with_agents(test: impl FnOnce()) {
     assert!(output.status.success() && text.contains("1 passed"), "{text}");
 }
 
-fn session(home: &TestDir) -> Session {
+pub(crate) fn session(home: &TestDir) -> Session {
     Session::new(Source::File(home.path("cib.xml")), host(home))
 }
 
@@ -70,7 +70,7 @@ fn host(home: &TestDir) -> Host {
 }
 
 /// Builds a change from one action or a list. `"force": true` in an action forces the change.
-fn change(actions: Value) -> Change {
+pub(crate) fn change(actions: Value) -> Change {
     let mut all = actions.as_array().cloned().unwrap_or_else(|| vec![actions]);
     let force =
         all.iter_mut().any(|one| one.as_object_mut().expect("an object").remove("force").is_some());
@@ -98,7 +98,7 @@ fn address(id: &str, ip: &str) -> Value {
 }
 
 /// Returns one JSON action a line. Each builds on the configuration that the earlier ones leave.
-fn samples() -> impl Iterator<Item = Value> {
+pub(crate) fn samples() -> impl Iterator<Item = Value> {
     include_str!("actions.jsonl").lines().map(|line| serde_json::from_str(line).expect(line))
 }
 

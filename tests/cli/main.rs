@@ -66,4 +66,5 @@ mod skipping;
 mod small_tools;
 mod tickets;
 mod tools;
+mod undo;
 mod wording;

@@ -74,6 +74,7 @@ mod steps;
 mod stopping;
 mod tickets;
 mod tutorial;
+mod undo;
 mod watchdog;
 mod web;
 mod web_access;
@@ -169,6 +170,7 @@ fn scenarios() -> Vec<Scenario> {
         fields::TESTS,
         isolation::TESTS,
         maintenance::TESTS,
+        undo::TESTS,
         large::TESTS,
         // The tests from here on run beside a browser. Add those that measure time further up.
         access::TESTS,

@@ -29,6 +29,7 @@ pub(crate) fn change_from_wire(change: tools::Change) -> Change {
         no_children: change.no_children,
         base: change.base,
         ends_migration: change.ends_move,
+        continues: change.continues,
     }
 }
 
@@ -43,6 +44,7 @@ fn change_to_wire(change: Change) -> tools::Change {
         no_children: change.no_children,
         base: change.base,
         ends_move: change.ends_migration,
+        continues: change.continues,
     }
 }
 

@@ -66,8 +66,8 @@ impl Action {
         }
     }
 
-    /// Returns `true` if the action uses the tokens for other hosts or booth's key, which only root
-    /// can read.
+    /// Returns `true` if the action uses the tokens for other hosts, booth's key or the
+    /// checkpoints, which only root can read.
     pub fn needs_superuser(&self) -> bool {
         match self {
             Self::ClusterImport(import) => import.password.is_some(),
@@ -75,6 +75,7 @@ impl Action {
             | Self::RemoteRemove(_)
             | Self::GuestAdd(_)
             | Self::GuestRemove(_)
+            | Self::ConfigUndo(_)
             | Self::FenceDisksUpdate(_)
             | Self::TicketGrant(_)
             | Self::TicketRevoke(_) => true,

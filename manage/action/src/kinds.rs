@@ -109,6 +109,7 @@ actions! {
     "cluster.delete_defaults": Edit = settings::DefaultsDelete,
     "cluster.apply": Edit = documents::ClusterApply,
     "cluster.import": Operation = documents::ClusterImport,
+    "cluster.undo": Operation = undo::ConfigUndo,
 
     "resource.create": Edit = resource::ResourceCreate,
     "resource.update": Edit = resource::ResourceUpdate,

@@ -29,6 +29,7 @@ mod tag;
 #[cfg(test)]
 mod tests;
 pub mod title;
+mod undo;
 mod values;
 
 pub use acl::AclPermission;

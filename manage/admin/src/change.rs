@@ -171,11 +171,14 @@ impl Session {
         for _ in 0..ATTEMPTS_MAX {
             let base = ConfigVersion::of(&before);
             let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
-            let Err(error) = self.cluster()?.change_from(&patch, base.to_string()) else {
+            let continues = self.previous_commit.map(|one| one.to_string()).unwrap_or_default();
+            let Err(error) = self.cluster()?.change_from(&patch, base.to_string(), continues)
+            else {
                 // The DC has applied the patch to exactly `base`, and has counted one change.
                 let is_changed = before.child("configuration") != after.child("configuration");
                 let next = ConfigVersion { epoch: base.epoch + 1, ..base };
                 self.set_committed_version(is_changed.then_some(next));
+                self.previous_commit = is_changed.then_some(next).or(self.previous_commit);
                 return Ok(());
             };
             match error.code() {

@@ -16,7 +16,7 @@ use status::clock;
 use status::time::Time;
 
 use crate::history::HistoryError;
-use crate::{Error, Host, Result, Session};
+use crate::{ConfigVersion, Error, Host, Result, Session};
 
 /// The maximum number of checkpoints that are listed with their author and changes. Only the newest
 /// ones get these details, because each of them must be parsed.
@@ -49,6 +49,9 @@ pub struct Checkpoint {
 /// previous version.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct CheckpointChange {
+    /// The version for `pcs config undo`, if this node has a record that a user made the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<ConfigVersion>,
     pub user: Option<String>,
     pub client: Option<String>,
     pub node: Option<String>,
@@ -77,7 +80,11 @@ impl Checkpoint {
 }
 
 impl CheckpointChange {
-    fn between(before: Option<&Element>, after: &Element, masking: &Masking<'_>) -> Self {
+    pub(crate) fn between(
+        before: Option<&Element>,
+        after: &Element,
+        masking: &Masking<'_>,
+    ) -> Self {
         let field =
             |name: &str| after.get(name).filter(|value| !value.is_empty()).map(str::to_owned);
         let side = |document: &Element| {
@@ -89,6 +96,7 @@ impl CheckpointChange {
             cib::patch_words::in_words(&before, &cib::patch::diff(&before, &side(after)), masking)
         });
         Self {
+            version: None,
             user: field("update-user"),
             client: field("update-client"),
             node: field("update-origin"),
@@ -137,10 +145,15 @@ impl Session {
         let read = |one: &Checkpoint| self.read_checkpoint(one.number).ok();
         let detailed_from = all.len().saturating_sub(DETAILED_MAX);
         let (older, newest) = all.split_at_mut(detailed_from);
+        let archive = crate::undo::Archive::read(self.host().paths.cib_dir());
+        let is_recorded = |version: &_| archive.as_ref().is_ok_and(|all| all.has_change(*version));
         let mut before = older.last().and_then(read);
         for checkpoint in newest {
             let document = read(checkpoint);
-            let change = |after| CheckpointChange::between(before.as_ref(), after, &masking);
+            let change = |after| CheckpointChange {
+                version: Some(ConfigVersion::of(after)).filter(is_recorded),
+                ..CheckpointChange::between(before.as_ref(), after, &masking)
+            };
             checkpoint.change = document.as_ref().map(change);
             before = document;
         }

@@ -137,6 +137,8 @@ pub enum Error {
     Action(#[from] ActionError),
     #[error(transparent)]
     History(#[from] crate::history::HistoryError),
+    #[error(transparent)]
+    Undo(#[from] crate::undo::UndoError),
     #[error("{}", self.with_advice(.0))]
     Resource(#[from] ResourceError),
     #[error("{}", self.with_advice(.0))]
@@ -159,6 +161,7 @@ impl Error {
         match self {
             Self::NotRunning { .. } => ExitCode::Disconnect,
             Self::Daemon(error) => error.code(),
+            Self::Undo(error) => error.code(),
             Self::Read(error)
             | Self::NotXml(error)
             | Self::File(error)

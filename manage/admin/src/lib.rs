@@ -82,6 +82,7 @@ pub mod resource;
 mod sbd_mode;
 mod session;
 pub mod status;
+pub mod undo;
 mod version;
 mod votes;
 mod wait;

@@ -43,6 +43,9 @@ pub struct Session {
     required_version: Option<ConfigVersion>,
     committed_version: Option<ConfigVersion>,
     dry_run: Option<DryRun>,
+    /// The newest version that this session has committed to the cluster. The next commit names it,
+    /// so that an undo treats all commits of a session as one change.
+    pub(crate) previous_commit: Option<ConfigVersion>,
 }
 
 impl fmt::Debug for Session {
@@ -64,6 +67,7 @@ impl Session {
             required_version: None,
             committed_version: None,
             dry_run: None,
+            previous_commit: None,
         }
     }
 

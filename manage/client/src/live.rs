@@ -282,12 +282,18 @@ impl Live {
     }
 
     /// Changes the configuration if its version (`admin_epoch.epoch`) still equals `base`.
+    /// `continues` is the version of the same command's previous commit, or empty.
     ///
     /// # Errors
     /// Returns an error if the change is rejected or the request fails. A version mismatch has the
     /// code [`ExitCode::Old`].
-    pub fn change_from(&mut self, request: &Request, base: String) -> Result<(), SourceError> {
-        let change = Change { base, ..to_wire(request) };
+    pub fn change_from(
+        &mut self,
+        request: &Request,
+        base: String,
+        continues: String,
+    ) -> Result<(), SourceError> {
+        let change = Change { base, continues, ..to_wire(request) };
         accepted(&self.change(change)?)
     }
 

@@ -51,7 +51,7 @@ const RUNTIME_ATTRIBUTES: [&str; 11] = [
     "update-origin",
 ];
 
-fn is_own_property(pair: &Element) -> bool {
+pub(crate) fn is_own_property(pair: &Element) -> bool {
     pair.get("name").is_some_and(|name| OWN_PROPERTIES.contains(&name))
 }
 

@@ -49,6 +49,7 @@ pub mod stonith;
 pub mod tag;
 pub mod text;
 pub mod text_diff;
+pub mod undo;
 pub mod verify;
 pub mod without_quorum;
 

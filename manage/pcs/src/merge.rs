@@ -109,7 +109,7 @@ fn name_of(path: &str) -> String {
 
 /// The elements that only hold other elements. If both changes create the same one, that is not a
 /// conflict.
-const CONTAINERS: [&str; 13] = [
+pub(crate) const CONTAINERS: [&str; 13] = [
     "acls",
     "alerts",
     "cluster_property_set",

@@ -2,6 +2,7 @@
 //! or as corosync's tools do.
 
 mod brief_text;
+pub mod change_records;
 pub mod clock;
 mod clone_text;
 pub mod clone_verdict;

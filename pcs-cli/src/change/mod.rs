@@ -83,6 +83,7 @@ fn wait(context: &mut Context, action: &Action) -> Cli<Option<Duration>> {
         | Action::NodeUnstandby(_)
         | Action::NodeMaintenance(_)
         | Action::NodeUnmaintenance(_)
+        | Action::ConfigUndo(_)
         | Action::RemoteRemove(_)
         | Action::GuestRemove(_) => context.wait_on_cluster(),
         // Like pcs, report a missing agent rather than an invalid timeout.

@@ -50,7 +50,13 @@ fn change_lines(change: &CheckpointChange) -> Vec<String> {
     let author = Some(parts.collect::<Vec<_>>().join(" ")).filter(|text| !text.is_empty());
     let more = change.changes.len().saturating_sub(CHANGES_MAX);
     let more = (more > 0).then(|| format!("and {more} more changes"));
-    author.into_iter().chain(change.changes.iter().take(CHANGES_MAX).cloned()).chain(more).collect()
+    let undo = change.version.map(|version| format!("to reverse it: pcs config undo {version}"));
+    author
+        .into_iter()
+        .chain(change.changes.iter().take(CHANGES_MAX).cloned())
+        .chain(more)
+        .chain(undo)
+        .collect()
 }
 
 fn list(context: &mut Context) -> Cli {

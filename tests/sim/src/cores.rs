@@ -397,6 +397,7 @@ impl World {
                     self.reach_step(Step::GaveWay, winner, node);
                 }
                 Output::SaveDocument(_)
+                | Output::SaveChangeRecord(_)
                 | Output::KeepBeforeSplit(_)
                 | Output::KeepDecisions(_)
                 | Output::Alert(_)

@@ -75,6 +75,10 @@ pub struct Change {
     /// tool sets this after checking what the scheduler would then do, or when forced.
     #[prost(bool, tag = "9")]
     pub ends_move: bool,
+    /// The version that the previous commit of the same command has produced, or empty. An undo
+    /// reverses such commits together. Older versions ignore it.
+    #[prost(string, tag = "10")]
+    pub continues: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Outcome {

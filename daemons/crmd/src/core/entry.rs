@@ -44,6 +44,9 @@ pub struct ConfigPatch {
     pub client: String,
     /// The time at which the change was proposed.
     pub time: WallTime,
+    /// The version that the previous commit of the same command has produced. Only an undo uses it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub continues: Option<String>,
 }
 
 /// The replicated record of whether resources may be running on a node. It determines whether they

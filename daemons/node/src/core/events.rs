@@ -8,6 +8,7 @@ use crmd::core::interface::Duty;
 use model::journal::{JournalEntry, JournalEvent};
 use model::real_server::{self, Server};
 use model::{NodeId, NodeName};
+use status::change_records::{ChangeRecord, Revision};
 use status::events::{Departure, Event, Observer};
 
 use super::interface::Output;
@@ -161,6 +162,17 @@ impl NodeCore {
     /// Records the configuration change that was just applied, if this node is the DC.
     pub(super) fn record_config_change(&mut self, out: &mut Vec<Output>) {
         let Some((before, change)) = self.store.take_change() else { return };
+        let record = ChangeRecord {
+            before: Revision::new(&before, &change.base),
+            after: Revision::new(self.store.committed(), &change.digest),
+            continues: change.continues.clone(),
+            user: change.author.clone(),
+            client: change.client.clone(),
+            time: change.time,
+        };
+        if !self.log.is_opening() && record.before.numbers() != record.after.numbers() {
+            out.push(Output::SaveChangeRecord(Box::new(record)));
+        }
         if self.duty() != Duty::Dc {
             return;
         }

@@ -238,6 +238,8 @@ pub enum Output {
     Work(Box<Job>),
     /// Write the CIB to `cib.xml` for administrators and backups.
     SaveDocument(Arc<Element>),
+    /// Note a commit beside the checkpoints, for `pcs config undo`.
+    SaveChangeRecord(Box<status::change_records::ChangeRecord>),
     /// Save a copy of this node's superseded CIB for the operator.
     Archive { document: Arc<Element>, why: String },
     /// Save a copy of the CIB at the moment the log continues without some nodes, or delete that

@@ -191,6 +191,8 @@ pub struct Change {
     /// `true` if the change may end the maintenance mode that was set for a migration from
     /// Pacemaker. A tool sets this after checking the resulting transition, or when it is forced.
     pub ends_migration: bool,
+    /// The version that the previous commit of the same command has produced, or empty.
+    pub continues: String,
 }
 
 /// An action that a tool can request, either from the DC or from its local node daemon.

@@ -289,6 +289,7 @@ impl Store {
             author: author.to_owned(),
             client: client.to_owned(),
             time,
+            continues: None,
         };
         self.proposed.push_back(Proposed { document: Arc::new(document), digest, bytes });
         Ok(Some(entry))

@@ -651,6 +651,7 @@ impl Cluster {
                 Output::KeepBeforeSplit(document) => self.host(id).before_split = document,
                 Output::KeepMet(text) => self.host(id).met = text,
                 Output::KeepDecisions(text) => self.host(id).decisions = text,
+                Output::SaveChangeRecord(_) => {}
                 Output::SaveDocument(_) => self.host(id).documents += 1,
                 Output::Dlm(message) => self.host(id).for_dlm.push(message),
                 Output::StopFenceAgent { .. }

@@ -210,7 +210,14 @@ impl Task {
                 let made = made.and_then(|document| {
                     let bytes =
                         size::admit(store.bytes(), store.head(), &document, change.xml.len())?;
-                    let made = propose(store, document, &change.caller.user, &client, time)?;
+                    let made = propose(
+                        store,
+                        document,
+                        &change.caller.user,
+                        &client,
+                        time,
+                        &change.continues,
+                    )?;
                     store.set_bytes(bytes);
                     Ok(made)
                 });
@@ -229,7 +236,7 @@ impl Task {
                 for update in &wishes {
                     controller_updates::apply_update(&mut document, update);
                 }
-                let made = propose(store, document, "hacluster", &client, time);
+                let made = propose(store, document, "hacluster", &client, time, "");
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Decide { decisions, seed, client, time } => {
@@ -239,7 +246,7 @@ impl Task {
                     controller_updates::restore(&mut document, seed);
                 }
                 decisions.write_next(&mut document);
-                let made = propose(store, document, "hacluster", &client, time);
+                let made = propose(store, document, "hacluster", &client, time, "");
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Apply { data, proposal } => {
@@ -251,6 +258,9 @@ impl Task {
     }
 }
 
+/// The length of the longest version, which has two 64-bit numbers.
+const VERSION_LENGTH_MAX: usize = 41;
+
 /// Encodes `document` as a log entry to propose. It must be derived from `store.head()`. Returns
 /// `None` if nothing changes.
 fn propose(
@@ -259,12 +269,15 @@ fn propose(
     author: &str,
     client: &str,
     time: WallTime,
+    continues: &str,
 ) -> Result<Option<Proposal>, Outcome> {
     cib::move_over::normalize(&mut document);
     let change = store
         .propose(document, author, client, time)
         .map_err(|error| Outcome::refused(ExitCode::DataErr, error.to_string()))?;
-    Ok(change.map(|change| {
+    Ok(change.map(|mut change| {
+        change.continues =
+            (1..=VERSION_LENGTH_MAX).contains(&continues.len()).then(|| continues.to_owned());
         let digest = change.digest.clone();
         Proposal { entry: store::encode(&Entry::Config(change)), digest }
     }))

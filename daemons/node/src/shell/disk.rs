@@ -17,6 +17,7 @@ use exec::files::{self, FileOptions};
 use membership::raft::log_store::{self, AppendError, LogStore};
 use membership::raft::record::Record;
 use model::WallTime;
+use status::change_records::{self, ChangeRecord};
 
 use super::event_writer::EventWriter;
 use super::input_backlog::{InputBacklog, estimate_bytes};
@@ -164,6 +165,8 @@ fn watch_disk(
 pub(crate) enum FileWrite {
     /// The committed CIB, written to `cib.xml`. Previous versions are kept as `cib-N.raw`.
     Document(Arc<Element>),
+    /// The record of a commit, which lets an undo find the versions before and after it.
+    ChangeRecord(Box<ChangeRecord>),
     /// This node's former CIB, to be archived because another node's replicated log has replaced
     /// the local one.
     Archive { document: Arc<Element>, why: String },
@@ -347,6 +350,7 @@ impl Writer {
                     self.documents.pop_front();
                 }
             }
+            FileWrite::ChangeRecord(record) => save_change_record(&self.cib_dir, *record),
             FileWrite::View(number) => {
                 let text = number.to_string();
                 let view = files::replace(&self.view_file, text.as_bytes(), AUXILIARY);
@@ -456,6 +460,14 @@ pub(super) fn save_attributes(path: &Path, text: &str) {
     }
 }
 
+fn save_change_record(cib_dir: &Path, record: ChangeRecord) {
+    let text = change_records::extended(change_records::read(cib_dir).unwrap_or_default(), record);
+    // The write of `cib.xml` that follows reports a faulty disk.
+    if let Err(error) = files::replace(&change_records::path(cib_dir), text.as_bytes(), AUXILIARY) {
+        tracing::debug!(%error, "cannot save the record of a change");
+    }
+}
+
 /// The file that holds the CIB as it was when the log continued without some nodes.
 const BEFORE_SPLIT: &str = "cib-before-split.xml";
 
@@ -476,6 +488,8 @@ fn own_changes(cib_dir: &Path, document: &Element) -> Option<Element> {
 }
 
 fn archive(cib_dir: &Path, document: &Element, why: &str) {
+    // The recorded changes belong to the log that is replaced. The file may not exist.
+    let _removed = std::fs::remove_file(change_records::path(cib_dir));
     let time = std::time::SystemTime::now()
         .duration_since(std::time::UNIX_EPOCH)
         .map_or(0, |since| since.as_secs());

@@ -140,6 +140,7 @@ impl FileQueue {
         let is_frequent = matches!(
             request,
             FileWrite::Document(_)
+                | FileWrite::ChangeRecord(_)
                 | FileWrite::Event(_)
                 | FileWrite::Input { .. }
                 | FileWrite::Attributes(_)

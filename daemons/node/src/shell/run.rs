@@ -484,6 +484,9 @@ impl Daemon {
                     self.io.storage.persist(Batch { seq, records, sync });
                 }
                 Output::Work(job) => drop(self.jobs.spawn_blocking(move || job.run())),
+                Output::SaveChangeRecord(record) => {
+                    self.io.storage.write(FileWrite::ChangeRecord(record))
+                }
                 Output::SaveDocument(document) => self.io.storage.save_document(document),
                 Output::KeepBeforeSplit(document) => {
                     self.io.storage.write(FileWrite::BeforeSplit(document))

@@ -48,6 +48,7 @@ pub fn commands() -> impl Iterator<Item = &'static Command> {
             crate::alert::COMMANDS,
             crate::acl::COMMANDS,
             crate::booth::COMMANDS,
+            crate::undo::COMMANDS,
         ],
     ];
     tables.into_iter().flatten().copied().flatten()

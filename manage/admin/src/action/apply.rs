@@ -40,6 +40,10 @@ pub(super) fn resolve(action: &Action, cib: &Element) -> Result<Vec<Action>, Act
 
 /// Checks the names in all actions, so that a malformed one stops the change before it begins.
 pub(super) fn check_names(actions: &[Action]) -> Result<(), ActionError> {
+    if actions.len() > 1 && actions.contains(&action::ConfigUndo::default().into()) {
+        let message = "An undo among other actions needs a version.";
+        return Err(ActionError::field("version", message));
+    }
     let cib = cib::edit::empty();
     let mut all =
         actions.iter().flat_map(|action| [action.clone()].into_iter().chain(action.resolve(&cib)));

@@ -166,6 +166,9 @@ impl Error {
                 | ResourceError::RestartUnknown { id, .. }
                 | ResourceError::CleanupUnknown { id, .. },
             ) => Culprit::valued("resource", id),
+            Self::Undo(crate::undo::UndoError::InvalidVersion(text)) => {
+                Culprit::valued("version", text)
+            }
             Self::Resource(ResourceError::UnknownDevice { id }) => Culprit::valued("device", id),
             Self::Resource(ResourceError::DeleteUnknown { ids, .. }) => {
                 return each("resource", ids);

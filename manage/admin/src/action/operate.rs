@@ -86,6 +86,12 @@ impl Session {
                     force,
                 })?;
             }
+            Action::ConfigUndo(request) => {
+                let change = self.undo(request, force)?;
+                if self.is_dry_run() {
+                    self.warn(Progress::Action(format!("This undoes {change}")));
+                }
+            }
             Action::DirectorDelete(delete) => self.delete_director(&delete.director, force)?,
             Action::BoothDelete(delete) => self.delete_booth_resources(delete, force)?,
             Action::ResourceRestart(restart) => {

@@ -156,6 +156,9 @@ impl Planner {
                 session.require_tokens(std::slice::from_ref(node), &self.hosts)?;
                 session.perform_and_report(action, self.force)?;
             }
+            (Action::ConfigUndo(request), _) => {
+                self.effects.push(format!("This undoes {}.", session.undo(request, self.force)?));
+            }
             (_, Class::Operation) => session.perform_and_report(action, self.force)?,
             (_, Class::Hosts) => session.plan_hosts(action, modifiers, &mut self.hosts)?,
         }

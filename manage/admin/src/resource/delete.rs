@@ -61,7 +61,7 @@ impl Session {
     /// `delete`. If either fails, the error or a warning names the resources that are left disabled.
     ///
     /// If the user interrupts the wait, the resources are enabled again.
-    fn stop_and_then(
+    pub(crate) fn stop_and_then(
         &mut self,
         ids: &[String],
         delete: impl FnOnce(&mut Self) -> Result,

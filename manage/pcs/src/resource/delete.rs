@@ -46,7 +46,7 @@ fn refuse_nodes(env: &mut Environment<'_>, resources: &[String]) {
 
 /// Reports an error if fencing is enabled and `gone` includes the last enabled fence device.
 /// `force` turns it into a warning.
-pub(super) fn check_fencing_left(env: &mut Environment<'_>, gone: &[String], force: bool) {
+pub(crate) fn check_fencing_left(env: &mut Environment<'_>, gone: &[String], force: bool) {
     // `fence_watchdog` does not count, because it cannot fence without SBD.
     let enabled = |e: &&Element| {
         is_stonith(e)

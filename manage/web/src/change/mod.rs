@@ -3,6 +3,7 @@
 mod draft_view;
 mod plan_view;
 mod task_view;
+pub(crate) mod undo;
 
 use action::Action;
 use admin::ConfigVersion;

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 
 use super::events::moment_url;
 use super::frame::{self, Tab};
+use crate::change::undo;
 use crate::context::Context;
 use crate::failure::{Failure, Result};
 use crate::reply::{Mode, Page, Reply, Section};
@@ -28,7 +29,9 @@ pub(super) fn list(context: &mut Context) -> Result<Reply> {
     let is_listed = |change: &&CheckpointChange| !change.changes.is_empty();
     let pairs = all.windows(2).rev();
     let rows: Vec<Markup> = pairs
-        .filter_map(|pair| Some(row(pair[0], pair[1], pair[1].change.as_ref().filter(is_listed)?)))
+        .filter_map(|pair| {
+            Some(row(context, pair[0], pair[1], pair[1].change.as_ref().filter(is_listed)?))
+        })
         .collect();
     if rows.is_empty() {
         return empty("This node has not recorded a change of the configuration yet.");
@@ -43,7 +46,12 @@ pub(super) fn list(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(Tab::Changes, &content).into())
 }
 
-fn row(before: &Checkpoint, after: &Checkpoint, change: &CheckpointChange) -> Markup {
+fn row(
+    context: &Context,
+    before: &Checkpoint,
+    after: &Checkpoint,
+    change: &CheckpointChange,
+) -> Markup {
     // The live configuration gets the next number when it is replaced, so a link names only the
     // older version.
     let number = before.number.unwrap_or_default().to_string();
@@ -66,6 +74,7 @@ fn row(before: &Checkpoint, after: &Checkpoint, change: &CheckpointChange) -> Ma
             }
             td.actions {
                 a href={ "/history/changes/" (url::segment(&number)) } { "Before and after" }
+                @if let Some(version) = change.version { " " (undo::button(context, version)) }
             }
         }
     }
@@ -107,7 +116,13 @@ pub(super) fn difference(context: &mut Context) -> Result<Reply> {
         }
         (ui::section("command", "Equivalent commands", &html! {}, &ui::commands(&[command])))
     };
-    let back = html! { a.button href="/history/changes" { "All changes" } };
+    let all = context.session.checkpoints()?;
+    let version =
+        all.all().find(|one| one.number == next).and_then(|one| one.change.as_ref()?.version);
+    let back = html! {
+        @if let Some(version) = version { (undo::button(context, version)) }
+        a.button href="/history/changes" { "All changes" }
+    };
     let page = Page::new(Section::History, "Before and after", content);
     Ok(page.actions(back).mode(Mode::Static).into())
 }
