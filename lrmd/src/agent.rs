@@ -168,6 +168,7 @@ pub(crate) fn not_installed(reason: String) -> Outcome {
         exit_reason: reason,
         exec_time_ms: 0,
         last_output: None,
+        output: Vec::new(),
     }
 }
 
@@ -180,6 +181,7 @@ pub(crate) fn no_secrets(reason: String) -> Outcome {
         exit_reason: reason,
         exec_time_ms: 0,
         last_output: None,
+        output: Vec::new(),
     }
 }
 
@@ -243,7 +245,11 @@ pub(crate) fn outcome(
             format!("Resource agent was killed by signal {signal}"),
         ),
         Termination::TimedOut => {
-            return Outcome { last_output, ..timed_out(operation.timeout_ms, exec_time_ms) };
+            return Outcome {
+                last_output,
+                output: finished.last_lines(),
+                ..timed_out(operation.timeout_ms, exec_time_ms)
+            };
         }
         Termination::Stopped => (
             ExecStatus::Cancelled,
@@ -276,7 +282,8 @@ pub(crate) fn outcome(
             format!("{agent} could not be started: {reason}"),
         ),
     };
-    Outcome { status, rc, exit_reason, exec_time_ms, last_output }
+    let output = if rc == OcfCode::Ok.code() { Vec::new() } else { finished.last_lines() };
+    Outcome { status, rc, exit_reason, exec_time_ms, last_output, output }
 }
 
 /// Returns `true` if the agent was killed, either at its timeout or on request. The executor also

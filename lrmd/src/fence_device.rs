@@ -75,6 +75,7 @@ fn done(code: OcfCode) -> Outcome {
         exit_reason: String::new(),
         exec_time_ms: 0,
         last_output: None,
+        output: Vec::new(),
     }
 }
 

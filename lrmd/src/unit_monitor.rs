@@ -30,5 +30,12 @@ pub(crate) async fn query(
         }
         () = stop => (ExecStatus::Cancelled, OcfCode::UnknownError, String::new()),
     };
-    Outcome { status, rc: code.code(), exit_reason, exec_time_ms: elapsed_ms(), last_output: None }
+    Outcome {
+        status,
+        rc: code.code(),
+        exit_reason,
+        exec_time_ms: elapsed_ms(),
+        last_output: None,
+        output: Vec::new(),
+    }
 }

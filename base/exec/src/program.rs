@@ -145,14 +145,39 @@ impl Finished {
         let last_line = |captured: &Captured| {
             let text = captured.text().replace(EXIT_REASON_PREFIX, "");
             let line = text.split(['\n', '\r']).map(str::trim).rfind(|line| !line.is_empty())?;
-            let printable = line.chars().map(|c| if c.is_control() { ' ' } else { c });
-            Some(format!("\"{}\"", printable.take(LINE_CHARS_MAX).collect::<String>()))
+            Some(format!("\"{}\"", printable(line, LINE_CHARS_MAX)))
         };
         match (last_line(&self.stdout), last_line(&self.stderr)) {
             (Some(stdout), Some(stderr)) => Some(format!("{stdout}, and on stderr {stderr}")),
             (stdout, stderr) => stdout.or(stderr),
         }
     }
+
+    /// Returns the last lines of stdout and stderr, in this order, without the exit reason. They are
+    /// limited in number and size, because they are stored on every node.
+    pub fn last_lines(&self) -> Vec<String> {
+        let text = format!("{}\n{}", self.stdout.text(), self.stderr.text());
+        let all = text.rsplit(['\n', '\r']).map(str::trim_end);
+        let mut room = LAST_LINES_BYTES_MAX;
+        let mut lines: Vec<String> = all
+            .filter(|line| !line.is_empty() && !line.contains(EXIT_REASON_PREFIX))
+            .take(LAST_LINES_MAX)
+            .map(|line| printable(line, LAST_LINE_CHARS_MAX))
+            .take_while(|line| room.checked_sub(line.len()).inspect(|rest| room = *rest).is_some())
+            .collect();
+        lines.reverse();
+        lines
+    }
+}
+
+/// The limits of [`Finished::last_lines`].
+const LAST_LINES_MAX: usize = 20;
+const LAST_LINE_CHARS_MAX: usize = 300;
+const LAST_LINES_BYTES_MAX: usize = 2048;
+
+/// Returns the beginning of a line, with blanks for its control characters.
+fn printable(line: &str, chars_max: usize) -> String {
+    line.chars().map(|c| if c.is_control() { ' ' } else { c }).take(chars_max).collect()
 }
 
 /// The prefix of the stderr line in which an agent reports its exit reason.
@@ -171,7 +196,26 @@ fn exit_reason(stderr: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::exit_reason;
+    use super::*;
+
+    fn finished(stdout: &str, stderr: &str) -> Finished {
+        let [stdout, stderr] = [stdout, stderr].map(|text| {
+            let mut captured = Captured::default();
+            captured.add(text.as_bytes(), usize::MAX / 4);
+            captured
+        });
+        Finished { ending: Termination::Exited(1), stdout, stderr, elapsed_ms: 0 }
+    }
+
+    #[test]
+    fn the_last_lines_are_printable_and_limited() {
+        let short = finished("starting", "\x1b[1mno disk\r\n\nocf-exit-reason:failed\n");
+        assert_eq!(short.last_lines(), ["starting", " [1mno disk"]);
+        let numbers: Vec<String> = (1..=100).map(|number: u8| number.to_string()).collect();
+        assert_eq!(finished("", &numbers.join("\n")).last_lines(), numbers[80..]);
+        let long = finished("", &format!("{}\n", "ü".repeat(1_000)).repeat(10)).last_lines();
+        assert_eq!(long, vec!["ü".repeat(LAST_LINE_CHARS_MAX); 3]);
+    }
 
     #[test]
     fn the_last_exit_reason_counts() {

@@ -109,6 +109,9 @@ pub enum JournalEvent {
         status: ExecStatus,
         /// The exit reason from the agent or the executor.
         exit_reason: String,
+        /// The last lines that the agent printed during a failed operation, with secrets masked.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        output: Vec<String>,
         /// `true` if the result is the one that the plan expected.
         expected: bool,
         exec_time_ms: u64,

@@ -140,6 +140,9 @@ pub struct OpRecord {
     pub status: ExecStatus,
     /// The agent's `ocf-exit-reason:` text, or a generated reason for failures such as timeouts.
     pub exit_reason: String,
+    /// The last lines that the agent printed, with secrets masked. Only a failure has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub output: Vec<String>,
     /// The key of the transition action that requested the operation.
     pub transition_key: String,
     /// The start time of the first run that returned the current result.
@@ -350,6 +353,7 @@ mod tests {
             rc: rc.code(),
             status,
             exit_reason: String::new(),
+            output: Vec::new(),
             transition_key: format!("3:5:{}:f00d", wanted.code()),
             last_rc_change: WallTime(0),
             exec_time_ms: 0,

@@ -49,6 +49,8 @@ pub struct Outcome {
     pub exec_time_ms: u64,
     /// The end of the output of an agent that was killed, with secrets masked.
     pub last_output: Option<String>,
+    /// The last lines that the agent printed, with secrets masked. Empty after a success.
+    pub output: Vec<String>,
 }
 
 impl Outcome {
@@ -61,6 +63,7 @@ impl Outcome {
             exit_reason: String::new(),
             exec_time_ms: 0,
             last_output: None,
+            output: Vec::new(),
         }
     }
 }

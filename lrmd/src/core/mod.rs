@@ -347,6 +347,7 @@ impl Executor {
             exit_reason: String::new(),
             exec_time_ms: 0,
             last_output: None,
+            output: Vec::new(),
         };
         self.record(job, outcome, since, 0)
     }
@@ -355,7 +356,7 @@ impl Executor {
         let operation = &job.operation;
         let traits = self.traits.get(&operation.agent);
         let digests = digests::digests(operation, traits.map(Arc::as_ref));
-        OpRecord {
+        let mut record = OpRecord {
             resource: operation.resource.clone(),
             agent: operation.agent.clone(),
             action: operation.action.clone(),
@@ -364,6 +365,7 @@ impl Executor {
             rc: outcome.rc,
             status: outcome.status,
             exit_reason: outcome.exit_reason,
+            output: outcome.output,
             transition_key: operation.transition_key.clone(),
             last_rc_change: since,
             exec_time_ms: outcome.exec_time_ms,
@@ -373,7 +375,12 @@ impl Executor {
             secure: digests.secure,
             origin: "executor".to_owned(),
             request: operation.details(),
+        };
+        // Most probes print why their resource is not running, and each new DC gets all records.
+        if !record.is_unexpected() {
+            record.output = Vec::new();
         }
+        record
     }
 
     fn report_result(&mut self, record: OpRecord, out: &mut Vec<Effect>) {
@@ -474,6 +481,7 @@ impl Executor {
                 ),
                 exec_time_ms: 0,
                 last_output: None,
+                output: Vec::new(),
             };
             let record = self.record(&job, outcome, now.wall, 0);
             self.report_result(record, out);
@@ -568,6 +576,7 @@ impl Executor {
             exit_reason: String::new(),
             exec_time_ms: 0,
             last_output: None,
+            output: Vec::new(),
         };
         let mut record = self.record(job, outcome, now.wall, 0);
         record.transition_key = transition_key;

@@ -177,6 +177,7 @@ pub fn timed_out(timeout_ms: u64, exec_time_ms: u64) -> Outcome {
         exit_reason: format!("Resource agent did not complete within {allowed}"),
         exec_time_ms,
         last_output: None,
+        output: Vec::new(),
     }
 }
 

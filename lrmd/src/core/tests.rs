@@ -94,6 +94,7 @@ impl World {
             exit_reason: String::new(),
             exec_time_ms: 5,
             last_output: None,
+            output: Vec::new(),
         };
         self.event(Event::Exited { token, outcome });
     }

@@ -77,13 +77,15 @@ fn an_agent_gets_its_environment_and_gives_its_reason() {
     let node = Node::new();
     node.agent(
         "Env",
-        "[ $1 = start ] || exit 3; env > $DIR/env; echo ocf-exit-reason:not today >&2; exit 1",
+        "[ $1 = start ] || exit 3; env > $DIR/env; echo no disk >&2; \
+         echo ocf-exit-reason:not today >&2; exit 1",
     );
     let start =
         with(op("ocf:test:Env", "a", "start"), &[("ip", "10.0.0.1"), ("OCF_CHECK_LEVEL", "5")]);
     let record = node.daemon().run(start);
     assert_eq!((record.rc, record.status), (1, ExecStatus::Done));
     assert_eq!(record.exit_reason, "not today");
+    assert_eq!(record.output, ["no disk"]);
     let environment = std::fs::read_to_string(node.path("env")).unwrap();
     for line in [
         "OCF_RESOURCE_INSTANCE=a",

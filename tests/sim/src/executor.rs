@@ -339,6 +339,7 @@ impl World {
             exit_reason: String::new(),
             exec_time_ms: takes,
             last_output: None,
+            output: Vec::new(),
         };
         let process = self.number();
         let began = self.now;

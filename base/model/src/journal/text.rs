@@ -124,6 +124,7 @@ impl fmt::Display for JournalEvent {
                 target_rc,
                 status,
                 exit_reason,
+                output: _,
                 expected,
                 exec_time_ms,
                 plan: _,

@@ -133,6 +133,8 @@ pub struct OpRecord {
     pub shutdown_lock: ::core::option::Option<i64>,
     #[prost(bool, tag = "21")]
     pub ignores_failure: bool,
+    #[prost(string, repeated, tag = "22")]
+    pub output: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Command {

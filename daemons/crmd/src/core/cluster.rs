@@ -403,6 +403,7 @@ impl<'a> Cluster<'a> {
             rc: OcfCode::UnknownError.code(),
             status: ExecStatus::Done,
             exit_reason: "Simulated failure".to_owned(),
+            output: Vec::new(),
             transition_key: format!(
                 "0:{}:0:{}",
                 self.planning.last_transition(),

@@ -302,6 +302,7 @@ pub(super) fn pending_record(now: Now, operation: &Operation) -> OpRecord {
         rc: OcfCode::Unknown.code(),
         status: ExecStatus::Pending,
         exit_reason: String::new(),
+        output: Vec::new(),
         transition_key: operation.transition_key.clone(),
         last_rc_change: now.wall,
         exec_time_ms: 0,

@@ -180,6 +180,7 @@ impl Controller {
             rc,
             status: ExecStatus::Done,
             exit_reason: String::new(),
+            output: Vec::new(),
             transition_key: format!("0:0:{rc}:{}", self.identity.uuid),
             last_rc_change: model::WallTime::default(),
             exec_time_ms: 0,

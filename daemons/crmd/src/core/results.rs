@@ -298,6 +298,7 @@ impl Controller {
             target_rc: record.target_rc(),
             status: record.status,
             exit_reason: record.exit_reason.clone(),
+            output: if expected { Vec::new() } else { record.output.clone() },
             expected,
             exec_time_ms: record.exec_time_ms,
             plan,

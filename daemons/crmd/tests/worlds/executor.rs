@@ -252,6 +252,7 @@ fn done(now: u64, call_id: i64, operation: &Operation, rc: i32) -> OpRecord {
         rc,
         status: ExecStatus::Done,
         exit_reason: String::new(),
+        output: Vec::new(),
         transition_key: operation.transition_key.clone(),
         last_rc_change: WallTime(i64::try_from(now).unwrap_or(0)),
         exec_time_ms: 1,

@@ -2,6 +2,7 @@
 
 mod decision;
 pub(crate) mod error;
+mod failure_output;
 mod input;
 mod partial_view;
 mod remote_nodes;
@@ -25,6 +26,7 @@ use status::verdict::{StateSource, Verdicts};
 
 pub use decision::Decision;
 pub use error::ExplainError;
+pub use failure_output::FailureOutput;
 pub use report::{
     ConstraintReport, ExplainReport, LastChange, Recurring, ResourceReport, Simulated,
 };

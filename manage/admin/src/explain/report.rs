@@ -21,6 +21,7 @@ use status::time::Time;
 use status::verdict;
 
 use super::decision::Decision;
+use super::failure_output::FailureOutput;
 use crate::history::{self, Entry};
 
 /// The explanation of one resource or of all resources. It is printed with [`Self::lines`] or
@@ -83,6 +84,10 @@ pub struct ResourceReport {
     pub last_change: Option<LastChange>,
     pub constraints: Vec<ConstraintReport>,
     pub failures: Vec<NodeFailures>,
+    /// The output of the last failed operation on each node of `failures`. It is part of the
+    /// history, which only root can read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failure_outputs: Vec<FailureOutput>,
     pub operations: Vec<LastOperation>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recurring: Vec<Recurring>,
@@ -239,6 +244,7 @@ impl ResourceReport {
             last_change: None,
             constraints: Vec::new(),
             failures: Vec::new(),
+            failure_outputs: Vec::new(),
             operations: Vec::new(),
             recurring: Vec::new(),
             durations: Vec::new(),

@@ -12,6 +12,7 @@ use status::live::{LiveInfo, Wait};
 use status::problem::{Problem, ProblemKind, Subject};
 use status::time::Time;
 
+use super::failure_output::FailureOutput;
 use super::report::{ExplainReport, LastChange, Recurring, ResourceReport};
 use crate::history::Entry;
 use crate::hosts::RemoteHost;
@@ -137,6 +138,7 @@ impl ResourceReport {
             }
         }
         self.durations = Durations::of(samples);
+        self.failure_outputs = FailureOutput::of(&self.failures, events);
     }
 
     /// Returns `true` if running `action` on `node` can explain the resource's present state.

@@ -105,6 +105,7 @@ fn last_change(change: &LastChange) -> Option<String> {
 fn details(resource: &ResourceReport, node: Option<&str>) -> Vec<String> {
     let mut facts: Vec<String> = resource.constraints.iter().filter_map(constraint).collect();
     facts.extend(resource.failures.iter().map(ToString::to_string));
+    facts.extend(resource.failure_outputs.iter().flat_map(|one| one.text()));
     if !resource.operations.is_empty() {
         let operations: Vec<String> = resource.operations.iter().map(ToString::to_string).collect();
         facts.push(format!("Operations: {}", operations.join(", ")));

@@ -90,6 +90,11 @@ pub(crate) fn commands(lines: &[String]) -> Markup {
     html! { div.command { pre { code { (lines.join("\n")) } } button type="button" data-copy { "Copy" } } }
 }
 
+/// Renders the lines that an agent has printed, folded below a heading.
+pub(crate) fn agent_output(heading: &str, lines: &[String]) -> Markup {
+    html! { details.more { summary { (heading) } pre.output { (lines.join("\n")) } } }
+}
+
 /// Renders each line of a text as a paragraph.
 pub(crate) fn paragraphs(text: &str) -> Markup {
     html! { @for line in text.lines().filter(|line| !line.trim().is_empty()) { p { (line) } } }

@@ -118,6 +118,7 @@ impl Visibility {
                 resource,
                 node,
                 exit_reason: text,
+                output,
                 action: _,
                 interval_ms: _,
                 rc: _,
@@ -128,6 +129,7 @@ impl Visibility {
                 plan: _,
             } => {
                 self.censor(text);
+                output.iter_mut().for_each(|line| self.censor(line));
                 self.sees_resource(resource) && sees(node)
             }
             E::Server { resource, node, server, up: _, reason } => {
@@ -211,6 +213,8 @@ mod tests {
             "expected":false,"exec_time_ms":5"#;
         assert!(text(failure).unwrap().contains(WITHHELD));
         assert!(text(&failure.replace("db", "x")).unwrap().contains("no /run/x.sock"));
+        let line = filtered(&format!(r#"{failure},"output":["db is down","retrying"]"#)).unwrap();
+        assert!(line.contains(&format!(r#""output":["{WITHHELD}","retrying"]"#)), "{line}");
         assert_eq!(text(r#""kind":"warned","node":"ser1""#), None);
     }
 

@@ -59,6 +59,9 @@ pub(super) fn table(entries: &[Entry], marked: Option<Time>) -> Markup {
                     }
                     (entry.sentence())
                     (omitted_changes(entry))
+                    @if let Some(JournalEvent::Operation { output, .. }) = &entry.event {
+                        @if !output.is_empty() { (ui::agent_output("Output of the agent", output)) }
+                    }
                 }
             }
         }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use admin::explain::FailureOutput;
 use cib::Element;
 use maud::{Markup, html};
 use model::secret::Scrubber;
@@ -17,12 +18,18 @@ use crate::ui::{self, State};
 /// Renders the recorded failures on each node, or nothing if there are none.
 pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) -> Markup {
     // The stopped instances of a clone all report the same failures.
-    let all = view.report.resources.iter().flat_map(|one| &one.failures);
-    let all: BTreeMap<_, _> = all.map(|one| ((&one.resource, &one.node), one)).collect();
+    let all = view.report.resources.iter().flat_map(|report| {
+        let output = |node: &String| report.failure_outputs.iter().find(|one| one.node == *node);
+        report
+            .failures
+            .iter()
+            .map(move |one| ((&one.resource, &one.node), (one, output(&one.node))))
+    });
+    let all: BTreeMap<_, _> = all.collect();
     if all.is_empty() {
         return Markup::default();
     }
-    let row = |one: &NodeFailures| {
+    let row = |&(one, output): &(&NodeFailures, Option<&FailureOutput>)| {
         let on_node = status.failed_operations.iter().filter(|failed| failed.node == one.node);
         let own = on_node.filter(|failed| FailedAction::of(failed).resource == one.resource);
         let (resource, node) = (Some(one.resource.clone()), Some(one.node.clone()));
@@ -38,6 +45,7 @@ pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) ->
                 td data-label="last" { @if let Some(time) = one.time { (ui::time(time)) } }
                 td.grow {
                     @for failed in own { div { (scrubber.scrub(&describe(failed))) } }
+                    @if let Some(output) = output { (ui::agent_output(&output.heading(), &output.lines)) }
                     div.secondary {
                         @if one.excludes_node { "It stays off this node until " }
                         @else { "The count stays until " }
