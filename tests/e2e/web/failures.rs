@@ -65,3 +65,28 @@ pub(super) fn confirm_a_node_off(world: &mut World, browser: &mut Browser) -> Te
     world.power.set_broken(false)?;
     world.check_never_active_twice()
 }
+
+/// An agent whose start prints its password and fails.
+const LOUD_AGENT: &str = r#"#!/bin/sh
+case "$1" in
+meta-data) echo '<resource-agent name="loud" version="1.0"><version>1.1</version><parameters>
+    <parameter name="password"><content type="string"/></parameter></parameters><actions/></resource-agent>';;
+start) echo "<b>login</b> with $OCF_RESKEY_password is denied" >&2; exit 1;;
+monitor) exit 7;;
+esac
+exit 0
+"#;
+
+/// Reads what an agent has printed on another node.
+pub(super) fn read_the_output_of_a_failure(world: &mut World, browser: &mut Browser) -> TestResult {
+    const LINE: &str = "<b>login</b> with ****** is denied";
+    for host in 0..2 {
+        world.install(host, "/usr/lib/ocf/resource.d/test/loud", LOUD_AGENT)?;
+    }
+    world.run_ok(0, "pcs resource create loud ocf:test:loud password=swordfish --disabled")?;
+    world.run_ok(0, "pcs constraint location loud avoids ser1 && pcs resource enable loud")?;
+    world.until_output(0, "pcs resource explain loud", &[LINE])?;
+    browser.open("/resources/loud")?;
+    browser.click("Output of the failed start on ser2")?;
+    browser.see(&[LINE])
+}

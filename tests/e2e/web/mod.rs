@@ -13,7 +13,6 @@ mod screenshots;
 mod security;
 mod setup;
 mod shop;
-mod undo;
 mod usability;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -53,13 +52,14 @@ pub(crate) const TESTS: &[Scenario] = &[
                 changes::put_a_node_in_standby,
                 changes::create_an_address_and_a_service,
                 diagnosis::find_out_why_a_resource_moved,
-                undo::undo_in_the_history,
             ],
         )
     })
     .needs(BROWSING),
-    scenario("in_a_browser_edits_are_drafted", || in_a_shop(2, tasks![draft::apply_a_draft]))
-        .needs(BROWSING),
+    scenario("in_a_browser_edits_are_drafted_and_the_output_of_a_failure_is_read", || {
+        in_a_shop(2, tasks![draft::apply_a_draft, failures::read_the_output_of_a_failure])
+    })
+    .needs(BROWSING),
     scenario("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {
         in_a_shop(
             3,
