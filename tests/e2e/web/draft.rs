@@ -2,6 +2,7 @@
 
 use super::browser::Browser;
 use super::changes::choose_agent;
+use super::screenshots::capture_task;
 use crate::world::{TestResult, World, ensure};
 
 /// Drafts two resources, of which the second needs the first, and a standby that is removed again.
@@ -10,6 +11,7 @@ pub(super) fn apply_a_draft(world: &mut World, browser: &mut Browser) -> TestRes
         Ok(world.run_ok(0, r#"cibadmin -Q | grep -o ' epoch="[0-9]*' | tr -dc 0-9"#)?.stdout)
     };
     let before: u64 = epoch()?.parse().unwrap_or_default();
+    browser.uses_keyboard = true;
     browser.click_near("ser2", "Standby")?;
     browser.click("Add to the draft")?;
     browser.see(&["Nothing of this is applied yet", "pcs node standby ser2"])?;
@@ -20,9 +22,11 @@ pub(super) fn apply_a_draft(world: &mut World, browser: &mut Browser) -> TestRes
         base.map_or(Ok(()), |id| browser.fill("Runs with and starts after", id))?;
         browser.click("Show the plan")?;
         browser.see(&[if base.is_some() { "includes all changes" } else { "does not include" }])?;
+        capture_task(browser, "draft-plan")?;
         browser.click("Add to the draft")?;
         browser.see(&["Nothing of this is applied yet", &format!("Start {name}")])?;
     }
+    capture_task(browser, "draft")?;
     browser.click_near("in standby", "Remove")?;
     browser.wait("the removal", "!document.body.innerText.includes('pcs node standby')", &[])?;
     ensure(epoch()? == before.to_string(), || "the draft has changed the cluster".to_owned())?;

@@ -88,5 +88,6 @@ pub(super) fn read_the_output_of_a_failure(world: &mut World, browser: &mut Brow
     world.until_output(0, "pcs resource explain loud", &[LINE])?;
     browser.open("/resources/loud")?;
     browser.click("Output of the failed start on ser2")?;
-    browser.see(&[LINE])
+    browser.see(&[LINE])?;
+    super::screenshots::capture_task(browser, "failure-output")
 }

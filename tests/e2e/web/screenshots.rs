@@ -128,6 +128,11 @@ fn capture(browser: &mut Browser, situation: &str, screen: &str) -> TestResult {
     Ok(())
 }
 
+/// Saves the current screen of a task, if screenshots were requested.
+pub(super) fn capture_task(browser: &mut Browser, screen: &str) -> TestResult {
+    directory().map_or(Ok(()), |_| capture(browser, "task", screen))
+}
+
 fn capture_all(browser: &mut Browser, situation: &str, screens: &[(&str, &str)]) -> TestResult {
     screens.iter().try_for_each(|(screen, path)| {
         browser.open(path)?;
