@@ -184,3 +184,25 @@ fn commands_that_also_show_values_give_their_plan_as_json() {
         assert!(output.contains("\"nothing_to_do\": false"), "{command}: {output}");
     }
 }
+
+#[test]
+fn a_plan_names_the_problems_that_it_creates() {
+    let home = running();
+    home.assert_silent(&[
+        "constraint location IP avoids ser2",
+        "resource create ip2 ocf:heartbeat:IPaddr2 ip=10.0.0.2 --group g --disabled",
+        "resource create fs ocf:heartbeat:Filesystem device=/dev/a directory=/a fstype=ext4 --disabled",
+    ]);
+    for (command, problem) in [
+        ("node standby ser1", "IP is to be stopped on ser1: it may only run on ser1"),
+        ("resource clone g", "ip2 is cloned, so several nodes announce the same address"),
+        ("resource clone fs", "fs is cloned, but ext4 is not a cluster file system"),
+        ("property set no-quorum-policy=ignore", "no-quorum-policy=ignore lets both"),
+    ] {
+        let plan = home.pcs(&format!("{command} --plan"));
+        assert!(plan.contains(&format!("Warning: new problem: {problem}")), "{plan}");
+        home.pcs(command);
+    }
+    let plan = home.pcs("resource meta IP priority=1 --plan");
+    assert!(!plan.contains("new problem"), "{plan}");
+}

@@ -64,6 +64,7 @@ mod features;
 mod fenced;
 pub mod fencing;
 mod former_nodes;
+mod hazards;
 pub mod history;
 mod host;
 pub mod hosts;

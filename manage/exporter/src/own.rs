@@ -17,6 +17,8 @@ use crate::family::{Family, flag};
 
 pub(crate) fn cluster(status: &ClusterStatus) -> Vec<Family> {
     let mut all = vec![problems(status), links(&status.state), fencings(&status.state)];
+    let help = "1 if the cluster has quorum and no critical problem.";
+    all.push(Family::gauge("systole_healthy", help).with(&[], status.is_healthy()));
     all.extend(operations(&status.state.cib));
     all.extend(status.state.quorum_device().into_iter().flat_map(quorum_device));
     all.extend(tickets(&status.state));

@@ -14,7 +14,7 @@ use crate::resource::group::{self, InsertPosition};
 use crate::resource::{delete, parent, primitives, update};
 
 /// The resource agent of a load balancer.
-pub const AGENT: &str = "ocf:systole:director";
+pub const AGENT: &str = status::services::DIRECTOR_AGENT;
 const ADDRESS_AGENT: &str = "ocf:heartbeat:IPaddr2";
 
 /// The settings of a new load balancer.
@@ -43,11 +43,7 @@ pub fn directors(cib: &Element) -> Vec<Director> {
     let all = primitives(cib).filter(|primitive| AgentName::of(primitive).to_string() == AGENT);
     all.map(|primitive| Director {
         id: primitive.id().unwrap_or_default().to_owned(),
-        parameters: primitive
-            .children_named("instance_attributes")
-            .flat_map(|set| set.children_named("nvpair"))
-            .filter_map(|pair| Some((pair.get("name")?.to_owned(), pair.get("value")?.to_owned())))
-            .collect(),
+        parameters: status::services::director_parameters(primitive),
     })
     .collect()
 }

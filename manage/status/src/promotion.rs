@@ -1,7 +1,7 @@
 //! Explains why a promotable clone runs without a promoted instance.
 
 use model::{Score, base_id};
-use pengine::explain::{BuiltIn, Cause, ExplainScope, Explanation, InactionReason};
+use pengine::explain::{BuiltIn, Cause, Explanation, InactionReason};
 
 use crate::dependencies::Dependencies;
 use crate::effective::effective;
@@ -192,16 +192,14 @@ fn for_score(instance: &Explanation, clone: &str, node: &str, cib: &IndexedCib<'
     remedies
 }
 
-/// Runs the scheduler and returns a problem for each clone in `clones` that gets no promoted
-/// instance, unless its configuration intends that.
-pub fn problems(document: &cib::Element, clones: &[&str]) -> Vec<Problem> {
-    let (now, options) = crate::clock::scheduler();
-    // Pass an empty resource ID, which matches no resource. This scope still includes all
-    // promotable instances.
-    let scope = ExplainScope::ResourceAndStopped("");
-    let all = pengine::explain::explain_into(document, now, &options, scope, ()).resources;
-    let (dependencies, cib) = (Dependencies::of(&all), IndexedCib::new(document));
-    let missing = |id: &&str| MissingPromotion::of(dependencies.instances(id), &cib);
+/// Returns a problem for each clone in `clones` that gets no promoted instance, unless its
+/// configuration intends that.
+pub(crate) fn problems(
+    clones: &[&str],
+    dependencies: &Dependencies<'_>,
+    cib: &IndexedCib<'_>,
+) -> Vec<Problem> {
+    let missing = |id: &&str| MissingPromotion::of(dependencies.instances(id), cib);
     let unintended = clones.iter().filter_map(missing).filter(|one| !one.is_intended());
     unintended.map(MissingPromotion::into_problem).collect()
 }

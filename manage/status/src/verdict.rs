@@ -2,13 +2,11 @@
 //! fixes it.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
 
-use cib::Element;
-use model::{Score, base_id};
+use model::base_id;
 use pengine::explain::{
-    Cause, Contribution, ExplainScope, Explained, Explanation, InactionReason, NodeScoreBreakdown,
-    Prerequisite, Unavailable,
+    Cause, Contribution, Explained, Explanation, InactionReason, NodeScoreBreakdown, Prerequisite,
+    Unavailable,
 };
 use pengine::{ActionCause, PlannedAction};
 
@@ -17,7 +15,7 @@ use crate::history_text::failure_nodes;
 use crate::indexed_cib::IndexedCib;
 use crate::last_operation::{PendingOperation, describe_failures};
 use crate::names::joined;
-use crate::no_node::{is_displaced_by_failure, is_excluded_by_failures, no_node};
+use crate::no_node::{is_displaced_by_failure, no_node};
 use crate::order_cycle::{self, OrderGraph};
 use crate::problem::Remedy;
 use crate::promotion::MissingPromotion;
@@ -84,31 +82,6 @@ pub fn restart_loop(
     let verdict = Verdict::new(RootCause::RestartLoop { node: node.to_owned(), count }, text)
         .with_remedies(remedies::for_restart_loop(subject, node, cib));
     remedies::adapt_to_devices(verdict, cib)
-}
-
-/// Returns the resources that are stopped because they, or a resource that they depend on, can run
-/// only on absent nodes. The keys of the map are the names of those nodes.
-pub fn waiting_for_absent_nodes(document: &Element) -> BTreeMap<Vec<String>, Vec<String>> {
-    let (now, options) = crate::clock::scheduler();
-    // Explain only the stopped resources, by passing an empty ID that matches no other resource.
-    let about = ExplainScope::ResourceAndStopped("");
-    let all = pengine::explain::explain_into(document, now, &options, about, ()).resources;
-    let mut found: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
-    let dependencies = Dependencies::of(&all);
-    for subject in all.iter().filter(|one| !one.will_run()) {
-        let root = dependencies.blocking_chain(subject).last().copied().unwrap_or(subject);
-        let able =
-            || root.nodes.iter().filter(|one| one.score.is_some_and(|score| score >= Score::ZERO));
-        if root.still == Some(InactionReason::NoNode)
-            && able().next().is_some()
-            && able().all(is_away)
-            && !root.nodes.iter().any(is_excluded_by_failures)
-        {
-            let nodes = able().map(|account| account.node.clone()).collect();
-            found.entry(nodes).or_default().push(subject.resource.clone());
-        }
-    }
-    found
 }
 
 /// Returns the root cause of the state of a resource that is in no ordering cycle.

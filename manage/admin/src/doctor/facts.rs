@@ -9,10 +9,10 @@ use pcs::shared_storage::Superblock;
 use pengine::explain::Explanation;
 use pengine::status::{NodeKind, NodeStatus, Status};
 use status::events::Operation;
+use status::fence_forecast::FenceFacts;
 use status::live::LiveInfo;
 use status::problem::Problem;
 
-use crate::fencing::FenceFacts;
 use crate::hosts::PcsdError;
 
 /// The state of a cluster and its hosts at one moment.

@@ -7,13 +7,13 @@ use model::{Interval, Score, base_id};
 use pengine::FenceDevice;
 use pengine::explain::Explanation;
 use pengine::status::NodeKind;
+use status::fence_forecast::{Forecasts, members};
 use status::fencings::Outcome;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
 use stonithd::core::{Method, device};
 
 use super::facts::Facts;
-use crate::fencing::{Forecasts, members};
 
 /// The smallest difference between two nodes' fencing delays that reliably decides which one fences
 /// the other first.

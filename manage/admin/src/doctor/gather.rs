@@ -14,7 +14,7 @@ use status::remote_nodes::{RemoteKind, RemoteNode};
 use status::{clock, event_files};
 
 use super::facts::{Facts, HostReport, Unchecked, agent_name};
-use crate::fencing::FenceFacts;
+use crate::fencing::gather_facts;
 use crate::hosts::{Fields, RemoteHost, node_names, resolve_host};
 use crate::status::StatusRequest;
 use crate::{Error, Host, Result, Session};
@@ -57,7 +57,7 @@ impl Session {
         let fenced_by_device = remote_nodes.iter().filter(|one| one.kind == RemoteKind::Remote);
         let targets: Vec<String> =
             names.into_iter().chain(fenced_by_device.map(|one| one.name.clone())).collect();
-        let mut fencing = FenceFacts::gather(host, &info, &cib, &targets)?;
+        let mut fencing = gather_facts(host, &info, &cib, &targets)?;
         for (node, report) in &hosts {
             let missing = report.iter().flat_map(|report| &report.facts.missing_agents);
             let agents = missing.filter_map(|agent| agent.strip_prefix("stonith:"));

@@ -42,8 +42,9 @@ impl Session {
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,
 /// most severe first.
 fn examine(facts: &Facts) -> Vec<Problem> {
-    let checks: [fn(&Facts) -> Vec<Problem>; 13] = [
+    let checks: [fn(&Facts) -> Vec<Problem>; 14] = [
         nodes::check,
+        |facts| crate::hazards::find(&facts.cib),
         device::check,
         fencing::check,
         sbd::check,

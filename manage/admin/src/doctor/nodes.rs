@@ -137,12 +137,6 @@ fn modes(facts: &Facts) -> impl Iterator<Item = Problem> {
             "stop-all-resources is set, so no resource runs",
             "stop-all-resources=false",
         ),
-        (
-            facts.property("no-quorum-policy").is_some_and(|policy| policy == "ignore"),
-            ProblemKind::UnsafeQuorumPolicy,
-            "no-quorum-policy=ignore lets both partitions of a split cluster run all resources",
-            "no-quorum-policy=stop",
-        ),
     ];
     modes.into_iter().filter(|(is_set, ..)| *is_set).map(|(_, kind, message, setting)| {
         warning(kind, message, Remedy::run("Change it", ["pcs", "property", "set", setting]))

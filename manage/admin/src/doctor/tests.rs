@@ -7,13 +7,13 @@ use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote};
 use pcs::cluster::protocol::{DeviceCertificate, HostFacts};
 use pcs::cluster::sbd_settings::SbdFacts;
 use status::durations::RecurringOperation;
+use status::fence_forecast::FenceFacts;
 use status::fencings::{DistrustedDevice, FencerInfo, Fencing, Outcome};
 use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind, Severity};
 
 use super::examine;
 use super::facts::{Facts, HostReport};
-use crate::fencing::FenceFacts;
 
 const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
     <nvpair id="o1" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>

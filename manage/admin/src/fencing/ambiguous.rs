@@ -1,43 +1,16 @@
 //! Finds fence devices that control one machine, but would be used for several nodes.
 
-use status::problem::Text;
-use status::text;
-use std::fmt;
-
 use cib::Element;
 use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, AgentSource};
 use pengine::FenceDevice;
+use status::fence_forecast::AmbiguousDevice;
 use stonithd::core::Forecaster;
 use stonithd::core::device::configured_coverage;
 
 /// The library of the fence agents gives this parameter to each agent whose device has no outlets.
 /// If it is set, the target's name selects the device.
 const PORT_AS_IP: &str = "port_as_ip";
-
-/// A device that switches the same machine, whichever of `nodes` is to be fenced.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AmbiguousDevice {
-    pub device: String,
-    pub nodes: Vec<String>,
-}
-
-impl AmbiguousDevice {
-    pub(super) fn describe(&self) -> Text {
-        text!(
-            "the fence device {device} controls one machine but is used for {nodes}, so it can \
-             switch off the wrong node",
-            device = Text::device(&self.device),
-            nodes = Text::nodes(&self.nodes)
-        )
-    }
-}
-
-impl fmt::Display for AmbiguousDevice {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.describe())
-    }
-}
 
 /// Returns `true` if an agent drives the management board of one machine.
 pub fn is_board_agent(metadata: &AgentMetadata) -> bool {

@@ -2,10 +2,11 @@
 
 use cib::Element;
 use pengine::status::NodeKind;
-use status::problem::{Problem, ProblemKind, Severity};
+use status::fence_forecast::{FenceFacts, Forecasts, members};
+use status::problem::Problem;
 pub use stonithd::core::Method as FenceMethod;
 
-use super::{FenceFacts, Forecasts, members};
+use super::gather_facts;
 use crate::explain::{ExplainReport, ExplainRequest};
 use crate::progress::ConfigWarning;
 use crate::status::ClusterState;
@@ -32,24 +33,6 @@ pub struct LossForecast {
     pub keeps_quorum: bool,
     /// The fate of each resource, and the obstacles to its recovery.
     pub report: ExplainReport,
-}
-
-/// Returns a problem for each online remote node that the configuration gives no means to fence.
-pub(crate) fn unfenceable_remote_nodes(state: &ClusterState) -> Vec<Problem> {
-    let status = &state.snapshot.status;
-    let nodes = status.nodes.iter().filter(|node| node.kind == NodeKind::Remote);
-    let mut nodes = nodes.filter(|node| node.online && !node.unclean).peekable();
-    // The lack of any device is a problem of the whole cluster.
-    if nodes.peek().is_none() || !status.fencing || !pcs::resource::config::can_fence(&state.cib) {
-        return Vec::new();
-    }
-    let fencer = state.live.as_ref().and_then(|info| info.fencer.clone());
-    let facts = FenceFacts { fencer, ..FenceFacts::default() };
-    let (forecasts, members) = (Forecasts::new(&state.cib, status, &facts), members(status));
-    let problems = nodes.filter_map(|node| forecasts.problem(&node.name, &members, true));
-    let problems = problems.filter(|problem| problem.kind == ProblemKind::NodeUnfenceable);
-    // No service is down yet, so the cluster still counts as healthy.
-    problems.map(|problem| Problem { severity: Severity::Warning, ..problem }).collect()
 }
 
 impl Session {
@@ -85,7 +68,7 @@ impl Session {
         let nodes = nodes.filter(|node| node.kind != NodeKind::Arbitrator);
         let nodes: Vec<String> = nodes.map(|node| node.name.clone()).collect();
         let facts = match &state.live {
-            Some(info) if asks_devices => FenceFacts::gather(self.host(), info, &cib, &nodes)?,
+            Some(info) if asks_devices => gather_facts(self.host(), info, &cib, &nodes)?,
             Some(info) => FenceFacts {
                 fencer: info.fencer.clone(),
                 history: info.fencings.clone(),

@@ -8,21 +8,19 @@ mod ambiguous;
 mod caused;
 mod coverage;
 mod facts;
-mod forecast;
-mod remedy;
 mod requests;
 
 use cib::Element;
 use pengine::status::NodeKind;
 use status::facts::seen;
+use status::fence_forecast::{FenceFacts, Forecasts, members};
 use status::fencings::{self, Fencing, Outcome};
 use status::problem::Problem;
 
-pub use ambiguous::{AmbiguousDevice, is_board_agent};
-pub(crate) use coverage::unfenceable_remote_nodes;
+pub use ambiguous::is_board_agent;
 pub use coverage::{FenceMethod, LossForecast, NodeCoverage};
-pub(crate) use facts::FenceFacts;
-pub(crate) use forecast::{Forecasts, members};
+pub(crate) use facts::gather_facts;
+pub use status::fence_forecast::AmbiguousDevice;
 
 use crate::votes::{Votes, tie_breaker};
 use crate::{Result, Session};
@@ -63,7 +61,7 @@ impl Session {
         let stays = |name: &str, _| remaining.iter().any(|known| known == name);
         let (facts, votes) = if is_current {
             let info = self.cluster()?.info()?;
-            let facts = FenceFacts::gather(self.host(), &info, cib, &targets)?;
+            let facts = gather_facts(self.host(), &info, cib, &targets)?;
             (facts, Votes::of_cluster(&info, &tie_breaker(self.host()), stays))
         } else {
             (FenceFacts::default(), Votes::of_status(&status, stays))

@@ -34,6 +34,8 @@ pub struct DryRun {
     base_version: Option<ConfigVersion>,
     /// The CIB before the first change of the current step.
     step_start: Option<Element>,
+    /// The CIB before the first step.
+    origin: Option<Element>,
     steps: Vec<Stage>,
     host_steps: Vec<HostStep>,
     /// Warnings for the current step, in addition to those of the scheduler.
@@ -146,7 +148,11 @@ impl DryRun {
         if !self.has_request {
             return Err(Error::NothingToPlan);
         }
-        self.end_step(teardown)?;
+        let last = self.end_step(teardown)?.or(self.cib);
+        if let (Some(before), Some(after)) = (&self.origin, &last) {
+            let change = (before, after);
+            super::outcome::review(change, &self.devices, &mut self.steps, &mut self.problems);
+        }
         Ok((self.steps, self.host_steps, self.problems))
     }
 
@@ -157,6 +163,7 @@ impl DryRun {
             return Ok(None);
         };
         let (before, mut after) = (upgrade(before)?, upgrade(after)?);
+        self.origin.get_or_insert_with(|| before.clone());
         let request = self.fencing.take();
         let name = request.as_ref().map(|request| request.node.clone());
         let target = name.as_deref();

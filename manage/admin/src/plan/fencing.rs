@@ -9,12 +9,13 @@ use crmd::core::task::Task;
 use model::AgentAction;
 use pcs::plan::Stage;
 use status::facts::seen;
+use status::fence_forecast::{FenceFacts, Forecasts, members};
 use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
 use status::text;
 use stonithd::core::Method;
 use stonithd::core::device::configured_coverage;
 
-use crate::fencing::{FenceFacts, Forecasts, members};
+use crate::fencing::gather_facts;
 use crate::{Error, Host, Result};
 
 /// The source from which a dry run gets its information about fence devices.
@@ -62,7 +63,7 @@ pub(super) fn review(
             let info = host.endpoint.connect()?.info()?;
             // Check the devices as they are configured before the change, so that a dry run never
             // runs an agent with new parameters.
-            let mut facts = FenceFacts::gather(host, &info, before, &targets)?;
+            let mut facts = gather_facts(host, &info, before, &targets)?;
             facts.forget_changed(before, after);
             facts
         }

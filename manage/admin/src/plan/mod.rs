@@ -6,6 +6,7 @@ mod fencing;
 mod host_step;
 mod leaving;
 mod nodes;
+mod outcome;
 mod remote_nodes;
 mod requested_fencing;
 pub mod text;
@@ -41,8 +42,8 @@ pub struct Plan {
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
     #[schemars(with = "Vec<String>")]
     pub hosts: Vec<HostStep>,
-    /// The problems that would prevent a fencing, quorum, a start or a shutdown. Their messages
-    /// also appear in the warnings of the steps.
+    /// The problems that would prevent a fencing, quorum, a start or a shutdown, and those that
+    /// the change would create. Their messages also appear in the warnings of the steps.
     pub problems: Vec<Problem>,
 }
 

@@ -6,13 +6,14 @@ use cib::Element;
 use crmd::simulation;
 use status::clock;
 use status::facts::seen;
+use status::fence_forecast::{FenceFacts, Forecasts, members};
 use status::problem::{Problem, ProblemKind, Severity, Subject, Text};
 use status::text;
 use stonithd::core::Method;
 
 use super::remote_nodes;
 use super::requested_fencing::{FenceAction, RequestedFencing};
-use crate::fencing::{FenceFacts, Forecasts, members};
+use crate::fencing::gather_facts;
 use crate::votes::{Votes, tie_breaker};
 use crate::{Error, Result, Session};
 
@@ -110,7 +111,7 @@ impl Session {
         let all = members(&status);
         let rest: Vec<String> = all.iter().filter(|name| stays(name, true)).cloned().collect();
         let gather = |targets: &[String]| match &info {
-            Some(info) => FenceFacts::gather(self.host(), info, &cib, targets),
+            Some(info) => gather_facts(self.host(), info, &cib, targets),
             None => Ok(FenceFacts::default()),
         };
         match event {

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use status::exit_codes::exit_status;
 use status::failures::{self, FailCount, FailedAction};
 use status::fencings::{Fencing, Outcome, Resolution};
+use status::incident::Incident;
 use status::live::{LiveInfo, LiveNode};
 use status::lockspaces::Lockspace;
 use status::problem::Problem;
@@ -26,6 +27,7 @@ pub struct StatusView<'a> {
     cluster_name: &'a str,
     time: Time,
     problems: &'a [Problem],
+    incidents: Vec<Incident>,
     warnings: &'a [String],
     status: StateView<'a>,
     failed_actions: Vec<FailedActionView>,
@@ -102,6 +104,7 @@ impl Serialize for ClusterStatus {
             cluster_name: &self.cluster_name,
             time: state.time,
             problems: &self.problems,
+            incidents: self.incidents(),
             warnings: &self.warnings,
             status: StateView {
                 summary: &state.snapshot.summary,

@@ -5,15 +5,13 @@ mod hosts;
 mod json;
 mod query;
 mod resources;
-mod servers;
 mod text;
 mod value;
 
 use std::collections::BTreeMap;
 
 use client::live::Excerpt;
-use pengine::status::ResourceStatus;
-use status::diagnosis::{self, Diagnosis, Listing, Observation};
+use status::diagnosis::{Diagnosis, Listing, Observation};
 use status::live::LiveInfo;
 use status::problem::{Problem, ProblemKind};
 use status::seen::ClusterSnapshot;
@@ -61,13 +59,12 @@ impl Session {
         let mut cib = plan::upgrade(document)?;
         let live = if self.is_live() { Some(self.cluster()?.info_with_obstacles()?) } else { None };
         if let Some(info) = &live {
-            crate::fenced::mark_down(&mut cib, info)?;
-            crate::fenced::mark_unreachable(&mut cib, info);
-            crate::replicas::mark_reconnecting(&mut cib, &[]);
+            add_live_marks(&mut cib, info)?;
         }
         let mut snapshot = ClusterSnapshot::of(&cib, now, &options);
         if let Some(info) = &live {
             facts::add_live(&mut snapshot, info);
+            status::remote_nodes::doubt_hidden(&mut snapshot.status, &cib);
             crate::booth::add_details(&self.host().paths, &cib, &mut snapshot.tickets);
             last_known::add(&mut snapshot.status, &cib, now, &options);
         }
@@ -112,74 +109,32 @@ impl Session {
         let hosts = state.live.as_mut().map_or_else(BTreeMap::new, ask);
         let ClusterState { cib, snapshot, time, .. } = &*state;
         let live = state.live.as_ref();
-        let mut diagnosis =
-            Diagnosis::of(&Observation { cib, snapshot, live, hosts: &hosts, now: *time });
+        let observation = Observation { cib, snapshot, live, hosts: &hosts, now: *time };
+        let mut diagnosis = Diagnosis::of(&observation);
         if live.is_some() {
-            diagnosis.add(servers::problems(state), Listing::Plain);
             diagnosis.add(crate::booth::expired_in_doubt(&self.host().paths, cib), Listing::Plain);
-            let unfenceable = crate::fencing::unfenceable_remote_nodes(state);
-            if !unfenceable.is_empty() && !self.is_filtered() {
-                diagnosis.add(unfenceable, Listing::Abridged);
-            }
         }
-        let (may_await, unpromoted) = (may_await_nodes(state), unpromoted_clones(state));
-        if !may_await && unpromoted.is_empty() {
-            return Ok(diagnosis);
-        }
-        // Read the whole CIB, because only a scheduler run on all of it shows why resources are
-        // stopped or not promoted.
-        let whole = if state.is_whole { cib.clone() } else { plan::upgrade(self.cib()?)? };
+        // The part of the CIB that access lists show gives no true answer to the other questions.
         if self.is_filtered() {
             return Ok(diagnosis);
         }
-        if may_await {
-            let waiting = status::verdict::waiting_for_absent_nodes(&whole);
-            let problems =
-                waiting.iter().map(|(nodes, ids)| diagnosis::stopped_until_return(nodes, ids));
-            diagnosis.add(problems, Listing::Plain);
-        }
-        if !unpromoted.is_empty() {
-            diagnosis.add(status::promotion::problems(&whole, &unpromoted), Listing::Plain);
+        diagnosis.add_unfenceable_nodes(&observation);
+        if observation.needs_scheduler() {
+            let mut whole = if state.is_whole { cib.clone() } else { plan::upgrade(self.cib()?)? };
+            if let Some(info) = live.filter(|_| !state.is_whole) {
+                add_live_marks(&mut whole, info)?;
+            }
+            let observation = Observation { cib: &whole, ..observation };
+            diagnosis.add_missing_services(&observation, &clock::scheduler().1);
         }
         Ok(diagnosis)
     }
 }
 
-/// Returns the clones and bundles that have unpromoted instances but no promoted one, although
-/// their `target-role` allows promotion. Returns an empty list if the cluster has no quorum.
-fn unpromoted_clones(state: &ClusterState) -> Vec<&str> {
-    fn any(resource: &ResourceStatus, matches: fn(&ResourceStatus) -> bool) -> bool {
-        match resource.children.as_slice() {
-            [] => matches(resource),
-            children => children.iter().any(|child| any(child, matches)),
-        }
-    }
-    fn is_candidate(one: &ResourceStatus) -> bool {
-        let is_held = matches!(one.target_role.as_deref(), Some("Stopped" | "Unpromoted"));
-        one.role == "Unpromoted" && one.managed && !is_held
-    }
-    if !state.live.as_ref().is_some_and(|info| info.quorate) {
-        return Vec::new();
-    }
-    let all = state.snapshot.status.resources.iter();
-    all.filter(|top| any(top, is_candidate) && !any(top, |one| one.role == "Promoted"))
-        .map(|top| top.id.as_str())
-        .collect()
-}
-
-/// Returns `true` if the absence of a node might be the reason why some resource is stopped.
-fn may_await_nodes(state: &ClusterState) -> bool {
-    fn is_stopped(resource: &ResourceStatus) -> bool {
-        match resource.children.as_slice() {
-            [] => resource.nodes.is_empty() && resource.target_role.as_deref() != Some("Stopped"),
-            children => children.iter().any(is_stopped),
-        }
-    }
-    let has_absent = |info: &LiveInfo| {
-        info.nodes.iter().any(|node| !node.member)
-            || info.remote_nodes.iter().any(|node| !node.is_connected)
-    };
-    // Without a DC, the status section shows even the members as absent.
-    state.live.as_ref().is_some_and(|info| info.quorate && info.dc.is_some() && has_absent(info))
-        && state.snapshot.status.resources.iter().any(is_stopped)
+/// Adds what only the daemons know to a copy of the CIB, so that it reads as it does on the DC.
+fn add_live_marks(cib: &mut cib::Element, info: &LiveInfo) -> Result {
+    crate::fenced::mark_down(cib, info)?;
+    crate::fenced::mark_unreachable(cib, info);
+    crate::replicas::mark_reconnecting(cib, &[]);
+    Ok(())
 }

@@ -3,6 +3,7 @@
 use cib::Element;
 use schemars::JsonSchema;
 use serde::Serialize;
+use status::incident::{self, Incident};
 use status::live::LiveInfo;
 use status::problem::Problem;
 use status::seen::ClusterSnapshot;
@@ -68,6 +69,20 @@ pub struct ClusterStatus {
     pub warnings: Vec<String>,
     /// The services of this host. Empty unless they were requested from a running cluster.
     pub services: Vec<Service>,
+}
+
+impl ClusterStatus {
+    /// Returns `true` if the cluster runs, has quorum and has no critical problem.
+    pub fn is_healthy(&self) -> bool {
+        let live = self.state.live.as_ref();
+        live.is_some_and(|info| status::diagnosis::is_healthy(info, &self.problems))
+    }
+
+    /// Groups the problems by their faults, most urgent first.
+    pub fn incidents(&self) -> Vec<Incident> {
+        let ClusterState { snapshot, live, time, .. } = &self.state;
+        incident::group(&self.problems, &snapshot.status, live.as_ref(), *time)
+    }
 }
 
 /// The state of a service on this host.

@@ -1,6 +1,11 @@
-//! Problems that follow from the fencing history.
+//! Problems that follow from the fencing history, and nodes that cannot be fenced.
 
-use crate::fencings::{self, Fencing, Outcome, Resolution};
+use cib::Element;
+use model::WallTime;
+use pengine::status::{NodeKind, NodeStatus, Status};
+
+use crate::fence_forecast::{FenceFacts, Forecasts, members};
+use crate::fencings::{self, FencerInfo, Fencing, Outcome, Resolution};
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::seen::ClusterSnapshot;
 use crate::text;
@@ -33,4 +38,35 @@ pub(super) fn problems(snapshot: &ClusterSnapshot) -> Vec<Problem> {
         Problem { is_event: true, ..problem.with_time(time).with_remedy(remedy) }
     };
     fencings::with_outcome(&snapshot.fencings, Outcome::Failed).into_iter().map(problem).collect()
+}
+
+/// Returns a problem for each selected node that the members have no means to fence. A device whose
+/// agent alone knows its targets counts as able to fence every node.
+pub(super) fn unfenceable(
+    cib: &Element,
+    status: &Status,
+    fencer: Option<FencerInfo>,
+    now: WallTime,
+    is_selected: impl Fn(&NodeStatus) -> bool,
+) -> Vec<Problem> {
+    // The lack of any device is a problem of the whole cluster.
+    if !status.fencing || !has_means(cib) {
+        return Vec::new();
+    }
+    let facts = FenceFacts { fencer, ..FenceFacts::default() };
+    let (forecasts, members) = (Forecasts::at(cib, status, &facts, now), members(status));
+    // The controller reports the fencing of an unclean node.
+    let targets = status.nodes.iter().filter(|node| {
+        matches!(node.kind, NodeKind::Member | NodeKind::Remote)
+            && !node.unclean
+            && is_selected(node)
+    });
+    let problems = targets.filter_map(|node| forecasts.problem(&node.name, &members, true));
+    problems.filter(|problem| problem.kind == ProblemKind::NodeUnfenceable).collect()
+}
+
+/// Returns `true` if the configuration has a watchdog or a fence device, even a disabled one.
+fn has_means(cib: &Element) -> bool {
+    crate::summary::property(cib, "have-watchdog").is_some_and(model::is_true)
+        || cib::resources::primitives(cib).any(|one| one.get("class") == Some("stonith"))
 }

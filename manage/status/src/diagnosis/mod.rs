@@ -1,23 +1,30 @@
 //! Derives the problems of a cluster from its state, and merges them with those that its daemons
 //! report. The functions have no side effects, so a problem disappears as soon as its cause does.
 
+mod balancers;
 mod fencing;
 mod health;
 mod nodes;
+mod outlook;
+mod placement;
 mod quorum;
 mod resources;
+#[cfg(test)]
+mod tests;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use cib::Element;
+use model::WallTime;
 
 pub use nodes::HostReport;
-pub use resources::{restart_loop, stopped_until_return};
+pub use outlook::{Change, created_problems};
+pub use resources::restart_loop;
 
 use crate::live::LiveInfo;
 use crate::lockspaces;
-use crate::problem::{Problem, ProblemKind, Subject, Text};
+use crate::problem::{Problem, ProblemKind, Severity, Subject, Text};
 use crate::remote_nodes::RemoteNode;
 use crate::seen::ClusterSnapshot;
 use crate::text;
@@ -62,7 +69,59 @@ pub struct Diagnosis {
     entries: Vec<(Problem, Listing)>,
 }
 
+/// Returns `true` if a running cluster is healthy: it has quorum and no critical problem.
+pub fn is_healthy<'a>(info: &LiveInfo, problems: impl IntoIterator<Item = &'a Problem>) -> bool {
+    info.quorate && problems.into_iter().all(|problem| problem.severity < Severity::Critical)
+}
+
+impl Observation<'_> {
+    /// Returns `true` if only a run of the scheduler can tell whether a service is missing for
+    /// good. A cluster in which everything runs needs no such run.
+    pub fn needs_scheduler(&self) -> bool {
+        // Without a DC, the status section shows even the members as absent.
+        let is_deciding =
+            |info: &LiveInfo| info.dc.is_some() && (info.quorate || info.serves_without_quorum);
+        self.live.is_some_and(is_deciding) && placement::is_incomplete(&self.snapshot.status)
+    }
+}
+
 impl Diagnosis {
+    /// Derives all problems of a cluster whose whole CIB is in `observation`.
+    pub fn complete(observation: &Observation<'_>, options: &pengine::Options) -> Self {
+        let mut diagnosis = Self::of(observation);
+        diagnosis.add_unfenceable_nodes(observation);
+        if observation.needs_scheduler() {
+            diagnosis.add_missing_services(observation, options);
+        }
+        diagnosis
+    }
+
+    /// Adds the online nodes that no device and no watchdog can fence. No device is asked. Access
+    /// lists must hide nothing from `observation`.
+    pub fn add_unfenceable_nodes(&mut self, observation: &Observation<'_>) {
+        let Observation { cib, snapshot, live, now, .. } = *observation;
+        let Some(info) = live.filter(|info| !info.awaits_configuration()) else { return };
+        let (fencer, now) = (info.fencer.clone(), WallTime::from_secs(now.unix_secs()));
+        let found = fencing::unfenceable(cib, &snapshot.status, fencer, now, |node| node.online);
+        self.add(found, Listing::Abridged);
+    }
+
+    /// Runs the scheduler, and adds the services that stay stopped or unpromoted. `observation`
+    /// must have the whole CIB.
+    pub fn add_missing_services(
+        &mut self,
+        observation: &Observation<'_>,
+        options: &pengine::Options,
+    ) {
+        let Observation { cib, snapshot, now, .. } = *observation;
+        let known: Vec<&Problem> = self.problems().collect();
+        let now = WallTime::from_secs(now.unix_secs());
+        let found = placement::problems(cib, snapshot, &known, now, options);
+        self.add(found, Listing::Abridged);
+    }
+
+    /// Derives the problems that show in an excerpt of the CIB, or in the part that access lists
+    /// let a user read.
     pub fn of(observation: &Observation<'_>) -> Self {
         let Observation { cib, snapshot, live, hosts, now } = *observation;
         let status = &snapshot.status;
@@ -112,6 +171,7 @@ impl Diagnosis {
             };
             let tickets = snapshot.tickets.iter().filter_map(Ticket::problem);
             diagnosis.add(tickets.filter(is_new).collect::<Vec<_>>(), listing);
+            diagnosis.add(balancers::problems(cib, status), listing);
         }
         diagnosis.add(failed, Listing::Elsewhere);
         diagnosis.add(fencing::problems(snapshot), Listing::Elsewhere);
@@ -175,32 +235,5 @@ fn line(problem: &Problem, listing: Listing) -> String {
             Problem { message, ..problem.clone() }.to_string()
         }
         _ => problem.to_string(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::problem::Severity;
-
-    #[test]
-    fn many_similar_problems_do_not_hide_the_others() {
-        let problem = |kind, severity, id: usize| {
-            Problem::new(
-                kind,
-                severity,
-                Subject::Resource(format!("r{id}")),
-                Text::resource(format!("r{id}")),
-            )
-        };
-        let mut diagnosis = Diagnosis::default();
-        diagnosis.add([problem(ProblemKind::RestartLoop, Severity::Warning, 9)], Listing::Plain);
-        let blocked =
-            (1..=7).map(|id| problem(ProblemKind::ResourceBlocked, Severity::Critical, id));
-        diagnosis.add(blocked, Listing::Plain);
-        let warnings = diagnosis.warnings();
-        assert_eq!(warnings[..6], ["r1", "r2", "r3", "r4", "r5", "r9"]);
-        assert!(warnings[6].starts_with("2 more"), "{warnings:?}");
-        assert_eq!(diagnosis.problems().count(), 8);
     }
 }

@@ -1,4 +1,4 @@
-//! Problems of resources that follow from their failures or from absent nodes.
+//! Problems of resources that follow from their failures.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use pengine::status::{FailCountStatus, FailedOperation, ResourceKind, ResourceSt
 
 use crate::exit_codes::exit_status;
 use crate::failures::failure_time;
-use crate::names::{node_list, some_resources};
+use crate::names::node_list;
 use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::text;
 use crate::time::Time;
@@ -196,26 +196,6 @@ fn describe(operation: &FailedOperation, status: &Status) -> Text {
         at = at.unwrap_or_default(),
         reason
     )
-}
-
-/// Returns a problem that reports resources that can run only on absent nodes. `nodes` names those
-/// nodes in the form `ser2 or ser3`.
-pub fn stopped_until_return(nodes: &[String], resources: &[String]) -> Problem {
-    let subject = match resources {
-        [only] => Subject::Resource(only.clone()),
-        _ => Subject::Cluster,
-    };
-    let names: Vec<&str> = resources.iter().map(String::as_str).collect();
-    let message = text!(
-        "Stopped until {nodes} is back: {ids}",
-        nodes = Text::join(nodes.iter().map(Text::node), " or "),
-        ids = some_resources(&names)
-    );
-    let problem =
-        Problem::new(ProblemKind::StoppedUntilNodeReturns, Severity::Critical, subject, message);
-    let explain =
-        |id: &&str| Remedy::run("See the constraints", ["pcs", "resource", "explain", base_id(id)]);
-    Problem { remedy: names.first().map(explain), ..problem }
 }
 
 #[cfg(test)]

@@ -138,6 +138,8 @@ pub enum ProblemKind {
     LeftRunning,
     /// Resources can run only on absent nodes.
     StoppedUntilNodeReturns,
+    /// An enabled resource does not run, and the cluster is not going to start it.
+    ResourceStopped,
     /// An operation has failed, but the failure does not restrict where the resource can run.
     ResourceFailed,
     /// A resource keeps failing and being restarted on the same node.
@@ -150,10 +152,16 @@ pub enum ProblemKind {
     ResourceBlocked,
     /// The last attempt to reboot a node, switch it off or switch it on has failed.
     FencingFailed,
+    /// No device and no watchdog can fence a node.
+    NodeUnfenceable,
+    /// `stop-all-resources` is set.
+    AllResourcesStopped,
     /// A fence device has a risky or invalid option.
     FenceDeviceOption,
     /// A real server of a load balancer fails its checks.
     ServerDown,
+    /// Each real server of a load balancer is down, is drained or has no weight.
+    NoServerInUse,
     /// The holder of a ticket has not renewed it in time, and no new holder is known.
     TicketExpired,
     /// This site holds a ticket in standby, so no site runs the resources that need it.
@@ -175,8 +183,6 @@ pub enum ProblemKind {
     // The following kinds are found by `pcs cluster doctor`.
     /// `stonith-enabled` is false.
     FencingDisabled,
-    /// No device and no watchdog can fence a node.
-    NodeUnfenceable,
     /// The fencing of a node depends on a device that could not be checked, or that has failed.
     FencingUnverified,
     FenceDeviceDisabled,
@@ -223,8 +229,6 @@ pub enum ProblemKind {
     SelinuxDomain,
     NodeInStandby,
     NodeInMaintenance,
-    /// `stop-all-resources` is set.
-    AllResourcesStopped,
     ResourceUnmanaged,
     ResourceUnmonitored,
     /// A resource is allowed to run on at most one node.
@@ -260,6 +264,8 @@ pub enum ProblemKind {
     SharedStorageSoftware,
     /// A file system was made for another cluster or for a single host.
     FileSystemMismatch,
+    /// A clone puts the same IP address on several nodes.
+    AddressCloned,
     /// A problem that was reported by another version and whose kind this version does not know.
     #[serde(other)]
     Other,

@@ -231,6 +231,17 @@ impl Text {
         self.objects.iter().flatten()
     }
 
+    /// Returns the names of the objects of one kind.
+    pub fn names(&self, kind: ObjectKind) -> impl Iterator<Item = &str> {
+        self.objects().filter(move |one| one.kind == kind).map(|one| one.name.as_str())
+    }
+
+    /// Adds objects that the message only counts, or names in a quote.
+    pub(crate) fn about(mut self, objects: impl IntoIterator<Item = Self>) -> Self {
+        objects.into_iter().for_each(|object| object.record(&mut self));
+        self
+    }
+
     /// Returns `false` for the message of an earlier version, which does not list its objects.
     pub(super) fn is_typed(&self) -> bool {
         self.objects.is_some()

@@ -111,6 +111,21 @@ pub fn merge_live(status: &mut Status, info: &LiveInfo) {
     }
 }
 
+/// Gives [`UNKNOWN_ROLE`] to what may run on a remote node whose name a cluster node has taken. The
+/// scheduler cannot read that node, and shows those resources as stopped and unmanaged.
+pub fn doubt_hidden(status: &mut Status, cib: &cib::Element) {
+    if pengine::hidden_remote_nodes(cib).next().is_none() {
+        return;
+    }
+    let mut open: Vec<&mut ResourceStatus> = status.resources.iter_mut().collect();
+    while let Some(resource) = open.pop() {
+        if !resource.managed {
+            doubt_stop(resource);
+        }
+        open.extend(&mut resource.children);
+    }
+}
+
 /// Gives a stopped resource the role [`UNKNOWN_ROLE`], if it can run on a remote node.
 fn doubt_stop(resource: &mut ResourceStatus) {
     if resource.role == "Stopped" && can_run_remotely(resource) {

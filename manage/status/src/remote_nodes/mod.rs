@@ -15,7 +15,7 @@ use pengine::status::{
 use schemars::JsonSchema;
 use serde::Serialize;
 
-pub use live::{UNKNOWN_ROLE, merge_live};
+pub use live::{UNKNOWN_ROLE, doubt_hidden, merge_live};
 pub use text::lines;
 
 use crate::effective::effective_below;
@@ -62,8 +62,10 @@ pub struct RemoteNode {
 enum Obstacle {
     /// This partition has no quorum, so it neither connects to the node nor fences it.
     NoQuorum,
-    /// The node's fencing has failed, is on hold, or is not attempted.
+    /// The node's fencing has failed or is on hold.
     FencingBlocked,
+    /// The cluster does not fence the node, and waits for its connection or for an operator.
+    Operator,
 }
 
 /// The kind of a [`RemoteNode`].
@@ -238,6 +240,9 @@ impl<'a> Index<'a> {
         let link = self.links.get(name).filter(|link| !link.is_connected)?;
         if !info.quorate && property(self.cib, "no-quorum-policy") != Some("ignore") {
             return Some(Obstacle::NoQuorum);
+        }
+        if info.awaits_operator(name) && !info.awaits_fencing(name) {
+            return Some(Obstacle::Operator);
         }
         let is_blocked = info.awaits_operator(name) || info.is_fencing_blocked(name, link.away);
         is_blocked.then_some(Obstacle::FencingBlocked)

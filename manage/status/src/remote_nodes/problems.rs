@@ -33,10 +33,20 @@ impl RemoteNode {
                 let state = "has no connection to this partition, which has no quorum".into();
                 (NodeUnreachable, Severity::Warning, state)
             }
-            RemoteState::Unclean if self.running.is_empty() => {
-                (NodeLost, Severity::Warning, "must be fenced".into())
+            RemoteState::Unclean => {
+                let is_idle = self.running.is_empty();
+                let state = match self.obstacle {
+                    Some(Obstacle::Operator) => {
+                        "may run resources, and the cluster does not fence it"
+                    }
+                    _ => "must be fenced",
+                };
+                (
+                    NodeLost,
+                    if is_idle { Severity::Warning } else { Severity::Critical },
+                    state.into(),
+                )
             }
-            RemoteState::Unclean => (NodeLost, Severity::Critical, "must be fenced".into()),
             RemoteState::Fenced => {
                 (NodeFenced, Severity::Warning, text!("was fenced{time}", time = at("at")))
             }
@@ -73,10 +83,12 @@ impl RemoteNode {
         );
         if kind == NodeLost && !self.running.is_empty() {
             let verb = if self.running.len() == 1 { "waits" } else { "wait" };
+            let is_manual = self.obstacle == Some(Obstacle::Operator);
             parts.push(text!(
-                "{ids} {verb} for its fencing",
+                "{ids} {verb} for {event}",
                 ids = some_resources(&self.running),
-                verb
+                verb,
+                event = if is_manual { "it" } else { "its fencing" }
             ));
         }
         let problem =
@@ -112,7 +124,9 @@ impl RemoteNode {
             Remedy::run(advice, ["pcs", "resource", "explain", resource])
         };
         let advice = match self.state {
-            RemoteState::Unclean if self.obstacle == Some(Obstacle::FencingBlocked) => {
+            RemoteState::Unclean
+                if matches!(self.obstacle, Some(Obstacle::FencingBlocked | Obstacle::Operator)) =>
+            {
                 return Some(Remedy::confirm_off(name));
             }
             RemoteState::Online

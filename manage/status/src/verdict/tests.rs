@@ -118,16 +118,6 @@ fn a_disabled_group_is_named_as_the_cause_for_its_member() {
 }
 
 #[test]
-fn resources_restricted_to_an_absent_node_are_listed_as_waiting() {
-    let here = r#"<node_state id="3" uname="n3" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
-    let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
-    let waiting = |changes: &[(&str, &str)]| super::waiting_for_absent_nodes(&document(changes));
-    assert!(waiting(&[]).is_empty(), "it is in standby, and here");
-    let waiting = waiting(&[(here, away)]);
-    assert_eq!(waiting[&vec!["n3".to_owned()]], ["partner", "a", "b", "c"]);
-}
-
-#[test]
 fn a_failure_on_an_allowed_node_takes_priority_over_an_offline_node() {
     let here = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member"/>"#;
     let failed = r#"<node_state id="1" uname="n1" in_ccm="true" crmd="online" join="member" expected="member">
@@ -137,7 +127,6 @@ fn a_failure_on_an_allowed_node_takes_priority_over_an_offline_node() {
     let away = r#"<node_state id="3" uname="n3" in_ccm="false" crmd="offline" join="down" expected="down"/>"#;
     let ban = r#"<rsc_location id="l1" rsc="partner" node="n1" score="-INFINITY"/>"#;
     let changes = [(here, failed), (third, away), (ban, "")];
-    assert!(super::waiting_for_absent_nodes(&document(&changes)).is_empty());
     assert_eq!(
         judged("partner", &changes),
         "partner is stopped: it may only run on n1 and n3, and it failed on n1, and n3 is offline and is in \

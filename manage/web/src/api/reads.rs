@@ -94,7 +94,7 @@ pub(super) fn health(context: &mut Context) -> Result<Reply> {
             let mut problems = status.problems.clone();
             problems.retain(|problem| problem.severity == Severity::Critical);
             let quorate = status.state.snapshot.summary.quorate;
-            Health { healthy: quorate && problems.is_empty(), running: true, quorate, problems }
+            Health { healthy: status.is_healthy(), running: true, quorate, problems }
         }
         Err(failure) if failure.kind == FailureKind::NotRunning => Health::default(),
         Err(failure) => return Err(failure),

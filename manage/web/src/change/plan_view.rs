@@ -103,7 +103,8 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
             (stage(step, &plan.steps[at + 1..]))
         }
         @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
-            p { (State::Well.label("No outage.")) " Nothing starts, stops or moves." }
+            @let is_harmless = plan.problems.iter().all(|one| one.severity < status::problem::Severity::Critical);
+            p { @if is_harmless { (State::Well.label("No outage.")) " " } "Nothing starts, stops or moves." }
         }
         @if !changes.is_empty() {
             details.more {

@@ -1,8 +1,9 @@
 //! The first screen: the problems, what runs where, and the last events.
 
 use admin::explain::{ExplainRequest, ResourceReport};
-use admin::status::{ClusterState, ClusterStatus};
+use admin::status::ClusterState;
 use maud::{Markup, html};
+use status::incident::Incident;
 use status::problem::Severity;
 
 use super::{history, lockspaces, placement, quorum_device, setup, tickets};
@@ -41,10 +42,11 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         html! {}
     };
     let events = history::recent(context, &[], EVENTS);
+    let incidents = status.incidents();
     let content = html! {
         div #problems {
-            (headline(&status, &instances, is_filtered))
-            (problems::list(context, &status.problems))
+            (headline(&incidents, &instances, is_filtered))
+            (ui::incidents::list(context, &status, &incidents))
         }
         @if instances.is_empty() && !is_filtered { (first_steps(context)) }
         (tickets::render(&status.state.snapshot.tickets))
@@ -67,13 +69,19 @@ fn may_run_elsewhere(state: &ClusterState) -> bool {
 
 /// Renders the sentence that tells whether all is well. `is_filtered` is `true` if access lists
 /// hide a part of the cluster.
-fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: bool) -> Markup {
-    let urgent = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
+fn headline(incidents: &[Incident], instances: &[Instance<'_>], is_filtered: bool) -> Markup {
+    let urgent = || incidents.iter().filter(|one| one.severity > Severity::Notice);
     let in_state = |state| instances.iter().filter(|one| one.state == state).count();
     let [failed, unknown, changing, disabled] =
         [State::Failed, State::Unknown, State::Changing, State::Stopped].map(in_state);
     let down = instances.iter().filter(|one| one.state == State::Warning && one.is_inactive());
-    let down = down.count();
+    let down: Vec<&str> = down.map(Instance::id).collect();
+    let not_running = match down.as_slice() {
+        [only] => format!("{only} is not running"),
+        [first, second] => format!("{first} and {second} are not running"),
+        all => format!("{} resources are not running", all.len()),
+    };
+    let down = down.len();
     let running = instances.len() - failed - unknown - changing - disabled - down;
     let is_passive = |one: &&Instance<'_>| {
         let is_disabled = one.status.target_role.as_deref() == Some("Stopped");
@@ -89,8 +97,7 @@ fn headline(status: &ClusterStatus, instances: &[Instance<'_>], is_filtered: boo
         _ if unknown > 0 => {
             (State::Unknown, format!("The state of {} is unknown", ui::count(unknown, "resource")))
         }
-        _ if down == 1 => (State::Warning, "1 resource is not running".to_owned()),
-        _ if down > 1 => (State::Warning, format!("{down} resources are not running")),
+        _ if down > 0 => (State::Warning, not_running),
         _ if changing > 0 => {
             (State::Changing, "The cluster is starting or stopping resources".to_owned())
         }

@@ -145,6 +145,10 @@ fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNod
         NodeStatus { unclean: true, .. } if ui::absent::is_held(context) => {
             ui::absent::page_link(context, &node).unwrap_or_else(|| html! {})
         }
+        // The incident of a lost cluster node has its next step.
+        NodeStatus { unclean: true, online: false, .. } if status.kind.is_cluster_node() => {
+            ui::absent::page_link(context, &node).unwrap_or_default()
+        }
         NodeStatus { unclean: true, .. } => html! {
             (ui::button(context, "Fence", &action::NodeFence { node: node.clone(), off: false }.into()))
             (ui::absent::confirm_button(context, &node))

@@ -108,7 +108,8 @@ fn summary(status: &ClusterStatus) -> Markup {
     let nodes: Vec<_> =
         nodes.filter(|node| replicas.iter().all(|one| one.name != node.name)).collect();
     let online = nodes.iter().filter(|node| node.online).count();
-    let problems = || status.problems.iter().filter(|one| one.severity > Severity::Notice);
+    let incidents = status.incidents();
+    let problems = || incidents.iter().filter(|one| one.severity > Severity::Notice);
     let is_log_blocked = status.state.live.as_ref().is_some_and(|info| info.log.obstacle.is_some());
     let zone = jiff::Timestamp::now().to_zoned(clock::zone().clone());
     html! {

@@ -2,6 +2,7 @@
 
 pub(crate) mod absent;
 pub(crate) mod constraints;
+pub(crate) mod incidents;
 pub(crate) mod layout;
 pub(crate) mod notices;
 pub(crate) mod problems;

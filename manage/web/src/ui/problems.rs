@@ -15,30 +15,45 @@ pub(crate) fn list<'a>(
     context: &Context,
     problems: impl IntoIterator<Item = &'a Problem>,
 ) -> Markup {
-    let problems: Vec<&Problem> = problems.into_iter().collect();
-    let (first, rest) = problems.split_at(problems.len().min(UNFOLDED_MAX));
-    let items =
-        |part: &[&Problem]| html! { ul.problems { @for one in part { (item(context, one)) } } };
+    boxes(&problems.into_iter().map(|one| item(context, one)).collect::<Vec<_>>())
+}
+
+/// Renders the boxes of problems or incidents as a list whose end is folded.
+pub(super) fn boxes(all: &[Markup]) -> Markup {
+    let (first, rest) = all.split_at(all.len().min(UNFOLDED_MAX));
+    let items = |part: &[Markup]| html! { ul.problems { @for one in part { (one) } } };
     html! {
         @if !first.is_empty() { (items(first)) }
         @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (items(rest)) } }
     }
 }
 
-fn item(context: &Context, problem: &Problem) -> Markup {
-    let state = State::of_severity(problem.severity);
-    let word = match problem.severity {
+pub(super) fn severity_label(severity: Severity) -> Markup {
+    State::of_severity(severity).label(match severity {
         Severity::Critical => "Critical",
         Severity::Warning => "Warning",
         Severity::Notice => "Note",
-    };
+    })
+}
+
+/// Renders the link to the page of a problem's subject, unless `remedy` has a button for that page.
+pub(super) fn details_link(
+    context: &Context,
+    problem: &Problem,
+    remedy: Option<&Remedy>,
+) -> Markup {
     let path = context.request.target.split('?').next().unwrap_or_default();
     let details = url::subject(&problem.subject).filter(|address| address != path);
-    let remedy_page = problem.remedy.as_ref().and_then(page_of).map(|(_, address)| address);
+    let remedy_page = remedy.and_then(page_of).map(|(_, address)| address);
     let details = details.filter(|address| Some(address) != remedy_page.as_ref());
+    html! { @if let Some(address) = details { a href=(address) { "Details" } } }
+}
+
+fn item(context: &Context, problem: &Problem) -> Markup {
+    let state = State::of_severity(problem.severity);
     html! {
         li class={ "problem " (state.class()) } {
-            (state.label(word))
+            (severity_label(problem.severity))
             div.text {
                 p data-announce[problem.severity > Severity::Notice] { (problem.message) }
                 @if let Some(remedy) = &problem.remedy { (advice(context, remedy)) }
@@ -46,14 +61,14 @@ fn item(context: &Context, problem: &Problem) -> Markup {
             div.buttons {
                 @if let Some(remedy) = &problem.remedy { (remedy_button(context, remedy)) }
                 (setup_button(context, problem.kind))
-                @if let Some(address) = details { a href=(address) { "Details" } }
+                (details_link(context, problem, problem.remedy.as_ref()))
             }
         }
     }
 }
 
 /// Renders the button for a problem whose remedy needs input, so that it has no command.
-fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
+pub(super) fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
     match kind {
         _ if context.write_denial().is_some() => html! {},
         ProblemKind::NoFenceDevice

@@ -8,7 +8,7 @@ mod tests;
 use cib::Element;
 use pcs::cluster::protocol::StorageFacts;
 use pcs::shared_storage::{FileSystemType, Locking, Mismatch, Role, is_cloned};
-use status::effective::{effective, expanded};
+use status::effective::effective;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
 
@@ -18,16 +18,8 @@ use super::facts::Facts;
 /// The largest cluster for which the vendors of GFS2 support the lock manager.
 const NODES_MAX: usize = 16;
 
-/// The types of file systems that several nodes must not mount from one device.
-const LOCAL_TYPES: [&str; 12] = [
-    "btrfs", "exfat", "ext2", "ext3", "ext4", "f2fs", "jfs", "ntfs", "ntfs3", "reiserfs", "vfat",
-    "xfs",
-];
-
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
-    let primitives = cib::resources::primitives(&facts.cib);
-    let mut problems: Vec<Problem> =
-        primitives.filter_map(|one| cloned_local(facts, one)).collect();
+    let mut problems = Vec::new();
     let mut users = Role::all(&facts.cib);
     problems.extend(users.iter().filter_map(|(id, _)| mismatch(facts, id)));
     users.retain(|(id, role)| uses_dlm(facts, id, role));
@@ -64,28 +56,6 @@ fn of_resource(kind: ProblemKind, severity: Severity, id: &str, message: Text) -
 fn setting(severity: Severity, message: impl Into<Text>, remedy: Remedy) -> Problem {
     Problem::new(ProblemKind::SharedStorageSetting, severity, Subject::Cluster, message)
         .with_remedy(remedy)
-}
-
-fn cloned_local(facts: &Facts, primitive: &Element) -> Option<Problem> {
-    let (cib, id) = (&facts.cib, primitive.id()?);
-    expanded(cib, primitive).get("type").filter(|agent| *agent == "Filesystem")?;
-    let parameter = |name| effective(cib, primitive, "instance_attributes", name);
-    let kind = parameter("fstype").filter(|kind| LOCAL_TYPES.contains(&kind.as_str()))?;
-    let options = parameter("options").unwrap_or_default();
-    let is_harmless = options.split(',').any(|option| matches!(option, "bind" | "rbind"))
-        || parameter("force_clones").is_some_and(|value| model::is_true(&value));
-    (is_cloned(cib, id) && !is_harmless).then(|| {
-        let message = text!(
-            "{id} is cloned, but {kind} is not a cluster file system, and mounting one device on \
-             several nodes destroys it",
-            id = Text::resource(id),
-            kind = Text::quote(kind)
-        );
-        let advice = "Use gfs2 or ocfs2, or mount it on one node only";
-        let remedy = Remedy::run(advice, ["pcs", "resource", "unclone", outermost(cib, id)]);
-        of_resource(ProblemKind::FileSystemMismatch, Severity::Critical, id, message)
-            .with_remedy(remedy)
-    })
 }
 
 fn mismatch(facts: &Facts, id: &str) -> Option<Problem> {

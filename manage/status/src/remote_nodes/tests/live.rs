@@ -166,7 +166,7 @@ fn a_removed_node_that_may_run_resources_is_unclean() {
     check(&shown([Start::None; 3], &info), &["this is over"], &["RemoteNode gone"]);
     info.waits = vec![wait(ProblemKind::NodeUnresponsive, "gone", None)];
     let present = ["RemoteNode gone: UNCLEAN (offline)", "unclean: gone", "confirm gone"];
-    check(&shown([Start::None; 3], &info), &present, &["this is over"]);
+    check(&shown([Start::None; 3], &info), &present, &["this is over", "must be fenced"]);
 }
 
 #[test]
@@ -231,4 +231,18 @@ fn a_guest_hides_resources_while_it_runs_and_a_replica_only_its_own() {
                <primitive id='db' class='ocf' provider='pacemaker' type='Stateful'/></bundle>";
     let text = with_hiding_guest(pod, ("pod-0", "pod-podman-0"), Start::Done);
     check(&text, &["Stateful):\t Unknown", stopped], &[unknown]);
+}
+
+#[test]
+fn a_resource_on_a_node_whose_name_was_taken_is_not_stopped() {
+    let text = format!(
+        "<cib><configuration><nodes><node id='1' uname='far'/></nodes><resources>\
+         <primitive id='web' {DUMMY}/></resources></configuration><status>\
+         <node_state id='far' uname='far' remote_node='true'>{}</node_state></status></cib>",
+        history("web", DUMMY, Start::Done)
+    );
+    let cib = cib::parse(&text).unwrap();
+    let mut status = pengine::status::read(&cib, WallTime(0), &pengine::Options::default());
+    crate::remote_nodes::doubt_hidden(&mut status, &cib);
+    assert_eq!(status.resources[0].role, crate::remote_nodes::UNKNOWN_ROLE);
 }

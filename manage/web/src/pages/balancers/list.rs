@@ -62,6 +62,7 @@ fn section(
                 }
             }
             (brief(context, director, instance, live))
+            (direct_routing(director, false))
         }
     }
 }
@@ -81,7 +82,6 @@ pub(crate) fn brief(
         @for warning in &director.warnings { p.notice.warning { strong { "Warning: " } (warning) } }
         @if !director.servers.is_empty() { (servers(context, director)) }
         (traffic_note(context, director, live))
-        (direct_routing(director))
     }
 }
 
@@ -212,8 +212,9 @@ fn page_on(context: &Context, info: &LiveInfo, node: &str) -> Option<String> {
     other.member.then(|| url::on_node(&context.request.host, other, "/balancers"))
 }
 
-/// Renders the commands that prepare the real servers for direct routing.
-fn direct_routing(director: &DirectorStatus) -> Markup {
+/// Renders the commands that prepare the real servers for direct routing. They are unfolded if the
+/// load balancer `is_new`.
+pub(crate) fn direct_routing(director: &DirectorStatus, is_new: bool) -> Markup {
     let ip = |address: &VirtualAddress| match address {
         VirtualAddress::Socket(socket) => Some(socket.ip()),
         VirtualAddress::Mark(_) => None,
@@ -221,7 +222,11 @@ fn direct_routing(director: &DirectorStatus) -> Markup {
     let addresses: BTreeSet<IpAddr> = director.addresses.iter().filter_map(ip).collect();
     html! {
         @if director.forward == Some(Forward::Direct) && !addresses.is_empty() {
-            details.more {
+            p class=(if is_new { "notice warning" } else { "help" }) {
+                "No request passes until each server accepts the load balancer's address. The \
+                 checks cannot tell that, because they use the server's own address."
+            }
+            details.more open[is_new] {
                 summary { "Direct routing needs these commands on each server" }
                 (ui::commands(&server_commands(&addresses)))
                 p.help { "Add both to the server's network settings, so that they survive a reboot." }

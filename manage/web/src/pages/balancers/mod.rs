@@ -4,7 +4,7 @@ mod forms;
 mod list;
 mod service;
 
-pub(super) use list::brief;
+pub(super) use list::{brief, direct_routing};
 pub(super) use service::{create_action, service_groups};
 
 use crate::form::Form;

@@ -1,7 +1,9 @@
 //! The last step of the setup of a load balancer, in which the user tries it out.
 
 use admin::director::DirectorStatus;
+use director::core::Forward;
 use maud::{Markup, html};
+use status::problem::{ProblemKind, Subject};
 
 use super::steps::{self, BALANCER_STEPS, BALANCER_TITLE};
 use crate::context::Context;
@@ -39,12 +41,22 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             @for node in spare { (move_button(context, group, &node.name)) }
         }
     };
-    let servers = balancers::brief(context, director, instance, status.state.live.as_ref());
+    let servers = html! {
+        (balancers::brief(context, director, instance, status.state.live.as_ref()))
+        (balancers::direct_routing(director, true))
+    };
+    let is_unserved = status.problems.iter().any(|one| {
+        one.kind == ProblemKind::NoServerInUse && one.subject == Subject::Resource(id.clone())
+    });
     let content = html! {
         div.guided {
             (steps::row(&BALANCER_STEPS, BALANCER_STEPS.len() - 1))
             p #headline .headline {
-                @if is_running {
+                @if is_running && is_unserved {
+                    (State::Failed.label("The load balancer has no server in use"))
+                } @else if is_running && director.forward == Some(Forward::Direct) {
+                    (State::Unknown.label("The load balancer is running. Now prepare its servers"))
+                } @else if is_running {
                     (State::Well.label("The load balancer is running"))
                 } @else if lacks_device {
                     (State::Warning.label("The load balancer waits for a fence device"))
@@ -106,8 +118,10 @@ fn requests(director: &DirectorStatus) -> Markup {
     };
     let content = html! {
         p.introduction {
-            "Connect to " code { (address) } " from a third machine. The table above shows the \
-             connections while they are open."
+            "Connect to " code { (address) } " from a third machine."
+            @if director.servers.iter().any(|one| one.connections.is_some()) {
+                " The table above shows the connections while they are open."
+            }
         }
         @if let Some(command) = command { (ui::commands(&[command])) }
     };

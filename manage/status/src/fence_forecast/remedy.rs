@@ -1,9 +1,9 @@
 //! Suggests a fix for a node that cannot be fenced.
 
+use crate::problem::Remedy;
 use cib::Element;
 use pengine::FenceDevice;
 use pengine::status::{NodeKind, Status};
-use status::problem::Remedy;
 use stonithd::core::Forecaster;
 use stonithd::core::device::{configured_coverage, named};
 
@@ -56,9 +56,10 @@ pub(super) fn find(situation: &Situation<'_>) -> (Option<String>, Remedy) {
 impl Situation<'_> {
     /// Returns the disabled devices whose parameters do not exclude the target.
     fn disabled_devices(&self) -> Vec<&str> {
-        let now = status::clock::scheduler().0;
+        let now = crate::clock::scheduler().0;
         let enabled = pengine::fence_devices(self.cib, now);
-        let devices = cib::resources::primitives(self.cib).filter(|p| pcs::resource::is_stonith(p));
+        let devices =
+            cib::resources::primitives(self.cib).filter(|p| p.get("class") == Some("stonith"));
         let may_cover = |element: &&Element| {
             let parameters = pengine::values(self.cib, element, "instance_attributes", now);
             let device = FenceDevice { parameters, ..FenceDevice::default() };

@@ -1,27 +1,31 @@
 //! Predicts from the configuration and from checks of the fence devices whether a node can be
 //! fenced, and if not, why.
 
+mod facts;
+mod remedy;
+
 use cib::Element;
-use model::base_id;
+use model::{WallTime, base_id};
 use pengine::FenceDevice;
 use pengine::status::{NodeKind, Status};
-use status::clock;
-use status::fencings::Outcome;
-use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
-use status::text;
 use stonithd::AgentError;
 use stonithd::core::device::{configured_coverage, is_renamed};
 use stonithd::core::{Forecaster, Loss, Method};
 use stonithd::probe::Finding;
 
-use super::facts::FenceFacts;
-use super::remedy::{self, Situation};
+pub use facts::{AmbiguousDevice, FenceFacts};
+
+use self::remedy::Situation;
+use crate::clock;
+use crate::fencings::Outcome;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::text;
 
 /// The result code of an operation whose agent is not installed.
 const NOT_INSTALLED: i32 = 5;
 
 /// Returns the cluster nodes that are online and need no fencing.
-pub(crate) fn members(status: &Status) -> Vec<String> {
+pub fn members(status: &Status) -> Vec<String> {
     let nodes = status.nodes.iter().filter(|node| node.kind == NodeKind::Member);
     nodes.filter(|node| node.online && !node.unclean).map(|node| node.name.clone()).collect()
 }
@@ -37,7 +41,7 @@ enum Check {
 
 /// Predicts whether and how the nodes of one cluster would be fenced.
 #[derive(Debug)]
-pub(crate) struct Forecasts<'a> {
+pub struct Forecasts<'a> {
     cib: &'a Element,
     status: &'a Status,
     facts: &'a FenceFacts,
@@ -45,17 +49,22 @@ pub(crate) struct Forecasts<'a> {
 }
 
 impl<'a> Forecasts<'a> {
-    pub(crate) fn new(cib: &'a Element, status: &'a Status, facts: &'a FenceFacts) -> Self {
-        Self { cib, status, facts, forecaster: Forecaster::new(cib, clock::scheduler().0) }
+    pub fn new(cib: &'a Element, status: &'a Status, facts: &'a FenceFacts) -> Self {
+        Self::at(cib, status, facts, clock::scheduler().0)
+    }
+
+    /// Like [`Self::new`], with the rules of the configuration evaluated at `now`.
+    pub fn at(cib: &'a Element, status: &'a Status, facts: &'a FenceFacts, now: WallTime) -> Self {
+        Self { cib, status, facts, forecaster: Forecaster::new(cib, now) }
     }
 
     /// Returns the enabled fence devices that are driven by a fence agent.
-    pub(crate) fn devices(&self) -> &[FenceDevice] {
+    pub fn devices(&self) -> &[FenceDevice] {
         self.forecaster.devices()
     }
 
     /// Returns the method that `members` would use to fence `target` if `target` were lost.
-    pub(crate) fn method(&self, target: &str, members: &[String], has_quorum: bool) -> Method {
+    pub fn method(&self, target: &str, members: &[String], has_quorum: bool) -> Method {
         let loss = Loss { target, members, has_quorum, has_watchdog: self.has_watchdog(target) };
         self.forecaster.forecast(loss, |member, device| match self.check(member, device, target) {
             Check::Known(can) => Ok(can),
@@ -68,12 +77,7 @@ impl<'a> Forecasts<'a> {
     ///
     /// The problem is critical if the fencing is impossible, a warning if an earlier fencing or a
     /// device has failed, and a notice if a device could not be checked.
-    pub(crate) fn problem(
-        &self,
-        target: &str,
-        members: &[String],
-        has_quorum: bool,
-    ) -> Option<Problem> {
+    pub fn problem(&self, target: &str, members: &[String], has_quorum: bool) -> Option<Problem> {
         let others: Vec<String> = members.iter().filter(|name| *name != target).cloned().collect();
         if others.is_empty() {
             return None;
@@ -127,7 +131,7 @@ impl<'a> Forecasts<'a> {
         let is_present = self.status.nodes.iter().any(|one| one.name == target && is_present(one));
         match self.facts.fencer.as_ref().filter(|_| is_present) {
             Some(fencer) => fencer.self_fencing.iter().any(|node| node == target),
-            None => pcs::property::value(self.cib, "have-watchdog").is_some_and(model::is_true),
+            None => crate::summary::property(self.cib, "have-watchdog").is_some_and(model::is_true),
         }
     }
 
