@@ -130,7 +130,10 @@ impl Session {
             for (name, id) in &ids {
                 apply(event, simulation::node_state(cib, name, Some(id)));
             }
-            set_quorum(cib, votes);
+            // Nodes that stop together keep their quorum until their resources have stopped.
+            if event != NodeEvent::Stop || !rest.is_empty() {
+                set_quorum(cib, votes);
+            }
         })?;
         if let Some(dry_run) = self.dry_run() {
             if event == NodeEvent::Stop {
