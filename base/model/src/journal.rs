@@ -247,7 +247,7 @@ pub fn mentions(text: &str, name: &str) -> bool {
 
 impl Mention<'_> {
     /// Returns `true` if this is the thing called `name`, or an instance of it.
-    fn is(self, name: &str) -> bool {
+    pub fn is(self, name: &str) -> bool {
         match self {
             Self::Resource(id) => id.as_str() == name || base_id(id.as_str()) == name,
             Self::Node(node) => node.as_str() == name,

@@ -68,6 +68,10 @@ pub enum Safeguard {
     StableViewBeforeFencing,
     /// A voter that was being unfenced when it lost the others does not continue without them.
     UnfencingVoidsLicence,
+    /// An event is a cause only for the plan that it has triggered, and until that plan is complete.
+    CausesExpire,
+    /// A resource that should run and does not is a problem.
+    MissingResourceIsProblem,
 }
 
 impl Safeguard {

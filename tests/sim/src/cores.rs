@@ -125,6 +125,7 @@ impl World {
             first_connection,
         });
         self.note(|| format!("n{node} node daemon {life} starts"));
+        self.chronicle.note_start(node);
         self.configure_device_client(node);
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
@@ -249,6 +250,7 @@ impl World {
             // The view that ends here may explain the repetition of a fencing.
             let missing = self.missed_by(node);
             self.causes.note_missing(node, &missing);
+            self.chronicle.note_view(view, &self.ids());
             self.observe_view(node, life, view);
         }
         let Some(core) = self.daemon_of(node, life) else { return };
@@ -376,7 +378,7 @@ impl World {
                     }
                     self.carry_out_remote(node, life, output);
                 }
-                Output::Event(_) => {}
+                Output::Event(event) => self.chronicle.add(node, event, self.now),
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
                 Output::LogChanged(_) if self.removed == Some(Protection::HalfHasMetOthers) => {}

@@ -72,11 +72,13 @@ pub struct Counts {
     pub link_losses: u64,
     /// The number of times that a report of service on an absent node made a booted node hold back.
     pub service_holds: u64,
+    /// The number of causes in the history that were judged.
+    pub judged_causes: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 35] {
+    pub fn columns(&self) -> [(&'static str, u64); 36] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -113,6 +115,7 @@ impl Counts {
             ("full or replaced disks", self.disk_faults),
             ("losses of one link", self.link_losses),
             ("holds for a serving node", self.service_holds),
+            ("judged causes", self.judged_causes),
         ]
     }
 
@@ -159,6 +162,7 @@ impl AddAssign for Counts {
         self.disk_faults += other.disk_faults;
         self.link_losses += other.link_losses;
         self.service_holds += other.service_holds;
+        self.judged_causes += other.judged_causes;
     }
 }
 

@@ -551,6 +551,7 @@ impl World {
         let step_ms = self.random.below(2 * longest).cast_signed() - longest.cast_signed();
         self.note(|| format!("n{node} clock steps by {step_ms} ms"));
         self.host(node).clock_offset_ms += step_ms;
+        self.chronicle.note_clock_step();
     }
 
     fn cut_network(&mut self, node: NodeId, fault: Fault) {

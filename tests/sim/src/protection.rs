@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 31] = [
+    pub const ALL: [(&'static str, Self); 32] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -75,6 +75,7 @@ impl Protection {
         ("agreement-deadline", Self::Safeguard(Safeguard::AgreementDeadline)),
         ("stable-view-before-fencing", Self::Safeguard(Safeguard::StableViewBeforeFencing)),
         ("unfencing-voids-licence", Self::Safeguard(Safeguard::UnfencingVoidsLicence)),
+        ("causes-expire", Self::Safeguard(Safeguard::CausesExpire)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this
@@ -153,6 +154,8 @@ impl Protection {
             | Safeguard::WithdrawalReplay => &[17],
             Safeguard::RelatedResourcesWait => &[1, 2, 19, 20, 21],
             Safeguard::AgreementDeadline => &[6],
+            Safeguard::CausesExpire => &[25],
+            Safeguard::MissingResourceIsProblem => &[26],
         }
     }
 

@@ -158,6 +158,8 @@ pub(crate) fn recover(world: &mut World) -> u64 {
         run_until_healthy(world);
     }
     run_until_problems_end(world);
+    let judged = world.chronicle.check().map(|count| world.counts.judged_causes += count);
+    world.record_check(judged);
     recovery_ms
 }
 

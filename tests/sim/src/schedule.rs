@@ -1,6 +1,7 @@
 //! Decides when faults are injected: at random times, once the cluster has recovered from earlier
 //! faults, or at a chosen point during a recovery.
 
+use crmd::core::interface::Duty;
 use model::NodeId;
 
 use crate::host::{Hang, Host};
@@ -110,6 +111,18 @@ impl World {
         }
     }
 
+    /// Records which nodes are idle DCs.
+    fn observe_idle_dcs(&mut self) {
+        for node in self.ids() {
+            let now = self.daemon_clocks(node);
+            let controller = self.host(node).core.as_ref().map(|daemon| daemon.core.controller());
+            let is_idle = controller.is_some_and(|one| {
+                one.duty() == Duty::Dc && one.is_idle() && one.waiting(now).is_empty()
+            });
+            self.chronicle.note_idleness(node, is_idle, self.now);
+        }
+    }
+
     /// Returns `true` if the cluster has recovered from all faults. In that case, also forgets
     /// those faults, so that they no longer justify a fencing.
     pub(crate) fn update_settled(&mut self) -> bool {
@@ -150,6 +163,7 @@ impl World {
         if idle_ms < SETTLED_MS {
             return false;
         }
+        self.chronicle.note_recovery();
         self.schedule.restored_node = None;
         self.resizing.newcomer = None;
 
@@ -174,6 +188,7 @@ impl World {
     /// Checks the time-limited invariants and performs the operator's pending actions.
     pub(crate) fn supervise(&mut self) {
         self.maintenance_since = maintenance::since(self);
+        self.observe_idle_dcs();
         self.send_next_request();
         self.continue_resize();
         self.continue_cluster_restart();

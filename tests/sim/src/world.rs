@@ -18,6 +18,7 @@ use crate::conf_file::ConfFile;
 use crate::counts::Counts;
 use crate::devices::AgentRun;
 use crate::host::{Call, Host};
+use crate::invariants::causes::Chronicle;
 use crate::invariants::healthy_node::Causes;
 use crate::invariants::one_dc::Terms;
 use crate::network::{Directions, PeerConnection};
@@ -283,6 +284,7 @@ pub struct World {
     /// The procedure whose steps are being enumerated.
     pub(crate) interruption: Option<Interruption>,
     pub(crate) causes: Causes,
+    pub(crate) chronicle: Chronicle,
     pub(crate) counts: Counts,
     pub(crate) client: Client,
     pub(crate) operator: Operator,
@@ -346,6 +348,7 @@ impl World {
             schedule: Schedule::default(),
             interruption: None,
             causes: Causes::at_first_start(),
+            chronicle: Chronicle::default(),
             counts: Counts::default(),
             client: Client::default(),
             operator: Operator::default(),

@@ -71,3 +71,13 @@ fn a_plan_is_linked_to_its_triggers_and_an_operation_to_its_plan() {
     let links: Vec<_> = events.map(|(number, event)| linker.link(number, &event)).collect();
     assert_eq!(links, [None, None, Some(vec![1]), Some(vec![]), Some(vec![3]), None]);
 }
+
+#[test]
+fn a_plan_is_not_linked_to_an_event_that_its_reasons_do_not_name() {
+    let reasons = vec![Reason::ConfigurationChanged];
+    let plan = JournalEvent::Plan { plan: 1, reasons, actions: ActionList::default() };
+    let mut linker = Linker::default();
+    let links =
+        (1..).zip([event(4), event(3), plan]).map(|(number, one)| linker.link(number, &one));
+    assert_eq!(links.collect::<Vec<_>>(), [None, None, Some(vec![2])]);
+}

@@ -360,7 +360,7 @@ impl Controller {
     ) {
         let (node, name) = (record.node, self.name(record.node));
         self.fencings.forget_failures(node);
-        if self.fencings.mark_logged(node, record.boot) {
+        if self.fencings.mark_logged(record) {
             let what = JournalEvent::Fenced { node: name.clone(), proof: record.proof.clone() };
             Self::journal(now, what, out);
         }

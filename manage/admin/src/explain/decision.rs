@@ -4,6 +4,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use status::time::Time;
 
+use crate::history::Side;
+
 /// A saved run of the scheduler.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Decision {
@@ -12,4 +14,11 @@ pub struct Decision {
     pub time: Time,
     /// The name of the input file on that node.
     pub file: String,
+}
+
+/// The last decision of one side of a split cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct SideDecision {
+    pub side: Side,
+    pub decision: Decision,
 }

@@ -1,27 +1,14 @@
 //! Reads the CIB for `pcs resource explain`: the current one, a file or a saved scheduler input.
 
-use std::time::Duration;
-
 use cib::Element;
-use client::{cib_source, saved_inputs};
-use pcs::cluster::protocol::{Request, SavedInput};
+use client::cib_source;
 use status::facts::seen;
-use status::time::Time;
 
-use super::decision::Decision;
 use super::report::ExplainReport;
-use super::{ExplainError, ExplainInput, ExplainRequest};
-use crate::hosts::{RemoteHost, node_names};
+use super::{ExplainInput, ExplainRequest};
 use crate::plan::{set_quorum, simulate_lost, simulate_online, upgrade};
 use crate::votes::{Votes, tie_breaker};
-use crate::{Error, Progress, Result, Session};
-
-/// The timeout for fetching a saved input, so that an unreachable host does not block the request.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The placeholder node name for a scheduler input that was read from the local directory instead
-/// of through pcsd.
-const THIS_NODE: &str = "this node";
+use crate::{Error, Result, Session};
 
 impl Session {
     /// Reads the whole CIB to explain, and marks nodes as up or down as the request demands. If a
@@ -38,17 +25,8 @@ impl Session {
                 self.without_false_changes(document)
             }
             ExplainInput::File(path) => cib_source::read_cib(path).map_err(Error::File)?,
-            ExplainInput::At(time) => {
-                let (node, SavedInput { time, file, text }) = self.saved_input(*time)?;
-                let document = match cib::parse(&text) {
-                    Ok(document) => document,
-                    Err(source) => {
-                        return Err(ExplainError::DamagedDecision { node, file, source }.into());
-                    }
-                };
-                report.decision = Some(Decision { node, time: Time::from_unix_secs(time), file });
-                document
-            }
+            ExplainInput::At(time) => self.past_input(*time, None, report)?,
+            ExplainInput::SeenBy(node, time) => self.past_input(*time, Some(node), report)?,
         };
         let mut document = upgrade(document)?;
         if request.simulates_nodes() {
@@ -86,39 +64,5 @@ impl Session {
         simulate_lost(document, nodes_down, is_fenced)?;
         set_quorum(document, votes);
         Ok(())
-    }
-
-    /// Searches all nodes for the newest scheduler input at or before a time, and returns it with
-    /// the name of its node.
-    fn saved_input(&self, time: Time) -> Result<(String, SavedInput)> {
-        let (host, moment) = (self.host(), time.unix_secs());
-        let (names, known) = (node_names(&host.corosync_conf()?), host.known_hosts()?.known_hosts);
-        let peer = |name: String| Some(RemoteHost { host: known.get(&name)?.clone(), name });
-        let peers: Vec<RemoteHost> = names.into_iter().filter_map(peer).collect();
-        let warn = |reason| self.warn(Progress::MissingDecisions { reason });
-        let mut found = Vec::new();
-        let directory = host.paths.pengine_dir();
-        match saved_inputs::nearest(&directory, moment) {
-            Ok(input) => found.extend(input.map(|input| (THIS_NODE.to_owned(), input))),
-            Err(error) => warn(format!("{}: {error}", directory.display())),
-        }
-        let fields = vec![("until", moment.to_string()), ("or_oldest", "1".to_owned())];
-        for (name, response) in
-            host.request_all(&peers, Request::SchedulerInput, &fields, REQUEST_TIMEOUT)?
-        {
-            match response {
-                // Ignore a response that cannot be parsed, as if the node had no saved input.
-                Ok(body) => {
-                    found.extend(serde_json::from_str(&body).ok().map(|input| (name, input)))
-                }
-                Err(error) => warn(error.text(&name)),
-            }
-        }
-        let oldest = found.iter().map(|(_, input)| Time::from_unix_secs(input.time)).min();
-        found.retain(|(_, input)| input.time <= moment);
-        // Take the newest input. On a tie, the last one wins, so a copy from pcsd, which has the
-        // node's real name, is preferred to the local copy.
-        let newest = found.into_iter().max_by_key(|(_, input)| input.time);
-        Ok(newest.ok_or(ExplainError::NoDecision { time, oldest })?)
     }
 }

@@ -5,6 +5,7 @@ pub(crate) mod error;
 mod failure_output;
 mod input;
 mod partial_view;
+mod past;
 mod remote_nodes;
 mod report;
 mod runtime;
@@ -24,7 +25,7 @@ use status::live::Hold;
 use status::time::Time;
 use status::verdict::{StateSource, Verdicts};
 
-pub use decision::Decision;
+pub use decision::{Decision, SideDecision};
 pub use error::ExplainError;
 pub use failure_output::FailureOutput;
 pub use report::{
@@ -62,8 +63,11 @@ pub enum ExplainInput {
     /// The current CIB of the cluster or file that the session works on.
     #[default]
     Current,
-    /// The last scheduler input that any node has saved at or before this time.
+    /// The last scheduler input at or before this time. Of a split cluster, the side with quorum
+    /// counts.
     At(Time),
+    /// Like `At`, for the side of which the given node was a member.
+    SeenBy(String, Time),
     /// A CIB file or a saved scheduler input.
     File(PathBuf),
 }

@@ -20,7 +20,7 @@ use status::root_cause::{RootCause, Verdict};
 use status::time::Time;
 use status::verdict;
 
-use super::decision::Decision;
+use super::decision::{Decision, SideDecision};
 use super::failure_output::FailureOutput;
 use crate::history::{self, Entry};
 
@@ -32,6 +32,10 @@ pub struct ExplainReport {
     pub id: Option<String>,
     /// The saved scheduler input that this report explains, if the request selected one by time.
     pub decision: Option<Decision>,
+    /// If the cluster was split at that time, the last decision of each side. The first one is
+    /// `decision`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub sides: Vec<SideDecision>,
     /// The hypothetical node states on which the explanation is based, if any.
     pub simulated: Option<Simulated>,
     /// `true` if access lists hide part of the CIB, so the explanation may be incomplete.

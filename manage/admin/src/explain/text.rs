@@ -11,6 +11,7 @@ impl ExplainReport {
     /// Formats the explanation. If `node` is given, only that node's scores are shown.
     pub fn lines(&self, node: Option<&str>) -> Vec<String> {
         let mut lines = Vec::from_iter(self.heading());
+        lines.extend(self.side_lines());
         // Print the problems first in a simulation, because a simulated recovery means little if it
         // cannot happen. Otherwise they follow the first resource.
         let warnings = self.problems.iter().map(|problem| format!("Warning: {problem}"));

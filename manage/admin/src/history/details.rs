@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, list_within};
 use model::{BootId, NodeName, OcfCode, ResourceId};
 use status::events::Observer;
 use status::time::Time;
@@ -13,6 +13,9 @@ use super::entry::Entry;
 /// mere consequence.
 const DEPARTURE_MS: u64 = 15_000;
 
+/// The maximum number of characters for the failed actions of a plan.
+const FAILURES_CHARS_MAX: usize = 200;
+
 /// The state of the cluster, as reconstructed from the history events processed so far.
 #[derive(Default)]
 struct Known {
@@ -20,7 +23,8 @@ struct Known {
     boots: BTreeMap<NodeName, BootId>,
     /// The absent nodes, each with the node that recorded the departure, if that is known.
     absent: BTreeSet<(NodeName, Option<String>)>,
-    fenced: BTreeSet<NodeName>,
+    /// The nodes that are confirmed off, each with the proof.
+    fenced: BTreeSet<(NodeName, String)>,
     /// The resources whose operation history on a node was cleared and that have not been probed
     /// since.
     cleared: BTreeSet<(ResourceId, NodeName)>,
@@ -51,8 +55,39 @@ pub(super) fn mark(entries: &mut [Entry]) {
         // departure does not explain the outage.
         let end = recovery.map(|up| departures.partition_point(|(_, time)| *time <= up));
         entry.is_detail = !known.is_news(entry, &departures[..end.unwrap_or(departures.len())]);
-        if let (true, Some(JournalEvent::Joined { node, .. })) = (entry.is_detail, &entry.event) {
-            entry.text = format!("{node} reported its resources");
+        if let Some(JournalEvent::Joined { node, .. }) = &entry.event {
+            entry.is_arrival = Some(!entry.is_detail);
+            if entry.is_detail {
+                entry.text = format!("{node} reported its resources");
+            }
+        }
+    }
+}
+
+/// Names the failed actions in the description of each plan that has ended early.
+pub(super) fn name_failures(entries: &mut [Entry]) {
+    // The failures since the last plan of each DC.
+    let mut by_dc: BTreeMap<u32, Vec<String>> = BTreeMap::new();
+    for entry in entries {
+        let failures = by_dc.entry(entry.id.by).or_default();
+        match &entry.event {
+            Some(JournalEvent::Plan { .. }) => failures.clear(),
+            Some(JournalEvent::Operation {
+                resource,
+                node,
+                action,
+                expected: false,
+                plan: Some(_),
+                ..
+            }) => failures.push(format!("{action} of {resource} on {node}")),
+            Some(JournalEvent::FencingFailed { node, .. }) => {
+                failures.push(format!("fencing of {node}"));
+            }
+            Some(JournalEvent::Finished { plan, skipped: 1.., .. }) if !failures.is_empty() => {
+                let failures = list_within(failures, ", ", FAILURES_CHARS_MAX, 0);
+                entry.text = format!("plan {plan} ended early; failed: {failures}");
+            }
+            _ => {}
         }
     }
 }
@@ -77,7 +112,7 @@ impl Known {
     fn is_news(&mut self, entry: &Entry, departures: &[(NodeName, Time)]) -> bool {
         let Some(event) = &entry.event else { return true };
         let observer = entry.observer.as_ref();
-        let has_quorum = observer.is_none_or(|observer| observer.quorate);
+        let has_quorum = entry.has_quorum();
         match event {
             JournalEvent::Plan { .. }
             | JournalEvent::Aborted { .. }
@@ -118,7 +153,10 @@ impl Known {
             JournalEvent::Joined { node, boot, .. } => {
                 has_quorum && self.is_arrival(node, *boot, observer)
             }
-            JournalEvent::Fenced { node, .. } => self.fenced.insert(node.clone()),
+            // A new DC repeats the proof. Another proof means that the first one was wrong.
+            JournalEvent::Fenced { node, proof } => {
+                self.fenced.insert((node.clone(), proof.clone()))
+            }
             JournalEvent::Link { node, peer, link, up } => {
                 let key = (node.clone(), peer.clone(), *link);
                 let has_departed = |(gone, time): &(NodeName, Time)| {
@@ -177,7 +215,7 @@ impl Known {
         }
         let is_arrival = self.boots.insert(node.clone(), boot) != Some(boot) || was_absent;
         if is_arrival {
-            self.fenced.remove(node);
+            self.fenced.retain(|(fenced, _)| fenced != node);
         }
         is_arrival
     }

@@ -18,10 +18,12 @@ const TEXT_CHARS_MAX: usize = 380;
 const LIST_CHARS_MAX: usize = 200;
 
 /// The identity of an event: the ID of the node that recorded it, and that node's number for it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct EventId {
-    pub(super) by: u32,
-    pub(super) number: u64,
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+pub struct EventId {
+    /// The ID of the node that recorded the event.
+    pub by: u32,
+    /// That node's number for the event.
+    pub number: u64,
 }
 
 /// An event, together with information derived from other events, such as its cause.
@@ -41,7 +43,12 @@ pub struct Entry {
     pub side: Option<Side>,
     /// `true` if this entry is hidden by default and shown only in the full history.
     pub is_detail: bool,
-    pub(super) id: EventId,
+    /// `true` if the event was recorded without quorum, while other nodes had quorum.
+    pub is_of_minority: bool,
+    /// For a join, `false` if the node was a member already. `None` for other events, and if the
+    /// earlier events are not known.
+    pub is_arrival: Option<bool>,
+    pub id: EventId,
     pub(super) observer: Option<Observer>,
     /// The numbers of the events of the same node that caused this one, if the line has them.
     pub(super) caused_by: Option<Vec<u64>>,
@@ -60,8 +67,8 @@ pub struct Cause {
     pub user: Option<String>,
     /// The event that was the cause, or `None` if the cause was taken from the reasons that the
     /// plan itself gives.
-    #[serde(skip)]
-    pub(super) id: Option<EventId>,
+    #[serde(flatten)]
+    pub id: Option<EventId>,
 }
 
 /// A series of equal events.
@@ -76,6 +83,13 @@ pub struct Repetition {
 pub struct Side {
     pub nodes: Vec<String>,
     pub has_quorum: bool,
+}
+
+impl fmt::Display for Side {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let quorum = if self.has_quorum { "with" } else { "without" };
+        write!(f, "{} ({quorum} quorum)", self.nodes.join(", "))
+    }
 }
 
 /// The fields that events of every kind have.
@@ -106,6 +120,9 @@ struct EntryFields {
     repetition: Option<Repetition>,
     #[schemars(skip_serializing_if = "Option::is_none")]
     side: Option<Side>,
+    /// Only for the kind `joined`: `false` if a member has merely reported to a new DC.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    is_arrival: Option<bool>,
 }
 
 impl Entry {
@@ -123,6 +140,8 @@ impl Entry {
             repetition: None,
             side: None,
             is_detail: false,
+            is_of_minority: false,
+            is_arrival: None,
             id: EventId { by, number },
             observer,
             caused_by,
@@ -139,6 +158,22 @@ impl Entry {
             JournalEvent::Ticket { user, .. } if !user.is_empty() => Some(user),
             _ => None,
         }
+    }
+
+    /// Returns the name of the node that recorded the event, if it is known.
+    pub fn recorder(&self) -> Option<&str> {
+        self.observer.as_ref().map(|observer| observer.node.as_str())
+    }
+
+    /// Returns `false` if `node` was not a member of the partition that recorded the event.
+    pub fn is_seen_by(&self, node: &str) -> bool {
+        let observer = self.observer.as_ref();
+        observer.is_none_or(|seen| seen.is_whole || seen.members.iter().any(|one| one == node))
+    }
+
+    /// Returns `false` if the event was recorded without quorum.
+    pub(super) fn has_quorum(&self) -> bool {
+        self.observer.as_ref().is_none_or(|observer| observer.quorate)
     }
 
     /// Returns the event's description, followed by its cause, its repeat count and the partition
@@ -195,6 +230,10 @@ impl Serialize for Entry {
             ("side", json!(self.side)),
         ];
         fields.extend(added.map(|(name, value)| (name.to_owned(), value)));
+        fields.extend(self.is_arrival.map(|is| ("is_arrival".to_owned(), json!(is))));
+        if let Some(JournalEvent::Lost { orderly, .. }) = &self.event {
+            fields.insert("orderly".to_owned(), json!(orderly));
+        }
         fields.serialize(serializer)
     }
 }

@@ -4,6 +4,7 @@
 //! administrator are shown, each operation with its cause, and repeated events with a count.
 
 mod causes;
+mod departures;
 mod details;
 mod entry;
 mod error;
@@ -23,7 +24,7 @@ use status::event_files;
 use status::events::Event;
 use status::time::Time;
 
-pub use entry::{Cause, Entry, Repetition, Side};
+pub use entry::{Cause, Entry, EventId, Repetition, Side};
 pub use error::HistoryError;
 
 use crate::{Result, Session};
@@ -75,12 +76,17 @@ pub struct Omitted {
 }
 
 impl History {
+    /// Returns the full history of `events`, which must have no gaps.
+    pub fn of(events: Vec<Event>) -> Self {
+        Self { entries: analyze(events, true, None), omitted: Omitted::default() }
+    }
+
     /// Returns the events as JSON. If some are left out, the first element has the kind `omitted`
     /// and counts them.
     pub fn to_json(&self) -> Vec<Value> {
         let Self { entries, omitted } = self;
         let time = entries.first().map_or(Time::from_unix_ms(0), |entry| entry.time);
-        let note = omitted.text().map(|text| {
+        let note = omitted.describe("parameter 'from' or 'limit'", "parameter 'full'").map(|text| {
             json!({
                 "kind": "omitted", "by": 0, "number": 0, "time": time.unix_ms(), "event_time": time,
                 "text": text, "older": omitted.older, "details": omitted.details,
@@ -93,14 +99,18 @@ impl History {
 impl Omitted {
     /// Describes the events that are left out, with the options of `pcs` that show them.
     pub fn text(self) -> Option<String> {
+        self.describe("--from=TIME", "--full")
+    }
+
+    fn describe(self, for_older: &str, for_details: &str) -> Option<String> {
         let Self { details, older } = self;
         let older = match older {
             0 => None,
-            1 => Some("1 older entry (--from=TIME)".to_owned()),
-            count => Some(format!("{count} older entries (--from=TIME)")),
+            1 => Some(format!("1 older entry ({for_older})")),
+            count => Some(format!("{count} older entries ({for_older})")),
         };
-        let details =
-            (details > 0).then(|| format!("{details} plans, probes and repetitions (--full)"));
+        let details = (details > 0)
+            .then(|| format!("{details} plans, probes and repetitions ({for_details})"));
         let parts: Vec<String> = older.into_iter().chain(details).collect();
         (!parts.is_empty()).then(|| format!("Not shown: {}", parts.join(", ")))
     }
@@ -237,8 +247,10 @@ fn analyze(events: Vec<Event>, is_contiguous: bool, scope: Option<&Scope>) -> Ve
     // Sort by time. The files are not in time order, because a node that has missed events appends
     // them later.
     entries.sort_by_key(|entry| (entry.time, entry.id.number));
+    departures::correct(&mut entries);
     sides::assign(&mut entries);
     details::mark(&mut entries);
+    details::name_failures(&mut entries);
     causes::assign(&mut entries, is_contiguous, scope);
     entries
 }

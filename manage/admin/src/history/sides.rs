@@ -32,7 +32,19 @@ pub(super) fn assign(entries: &mut [Entry]) {
             {
                 entry.text = format!("{} lost contact with {node}", own.node);
             }
+            entry.is_of_minority =
+                !own.quorate && observers.iter().any(|other| other.quorate && is_apart(other));
             entry.side = Some(Side { nodes: own.members.clone(), has_quorum: own.quorate });
+        }
+    }
+    // If no side has quorum, the next decision with quorum is that of a new DC.
+    let mut has_dc = false;
+    for entry in entries.iter_mut().rev() {
+        match &entry.event {
+            _ if !entry.has_quorum() => entry.is_of_minority |= has_dc,
+            Some(JournalEvent::TookOver { .. }) => has_dc = false,
+            Some(JournalEvent::Plan { .. } | JournalEvent::Joined { .. }) => has_dc = true,
+            _ => {}
         }
     }
 }

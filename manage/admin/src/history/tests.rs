@@ -12,7 +12,7 @@ const DOCUMENT: &str = r#"<cib><configuration><nodes><node id="1" uname="ser1"/>
     </constraints></configuration></cib>"#;
 
 /// Numbers the events, one second apart, and analyzes them.
-fn analyzed(events: Vec<Value>) -> Vec<Entry> {
+pub(super) fn analyzed(events: Vec<Value>) -> Vec<Entry> {
     analyzed_for(events, None)
 }
 
@@ -26,25 +26,25 @@ fn analyzed_for(events: Vec<Value>, scope: Option<&Scope>) -> Vec<Entry> {
     analyze(stored.collect(), true, scope)
 }
 
-fn sentences(entries: Vec<Entry>) -> Vec<String> {
+pub(super) fn sentences(entries: Vec<Entry>) -> Vec<String> {
     account(entries, &HistoryRequest::default()).entries.iter().map(Entry::sentence).collect()
 }
 
-fn operation(action: &str, resource: &str, node: &str, rc: i32) -> Value {
+pub(super) fn operation(action: &str, resource: &str, node: &str, rc: i32) -> Value {
     json!({"kind": "operation", "resource": resource, "node": node, "action": action, "rc": rc,
         "interval_ms": if action == "monitor" { 1_000 } else { 0 }, "target_rc": 0,
         "status": model::ExecStatus::Done, "exit_reason": "", "expected": rc == 0, "exec_time_ms": 5})
 }
 
-fn plan(reason: &str, actions: &[&str]) -> Value {
+pub(super) fn plan(reason: &str, actions: &[&str]) -> Value {
     json!({"kind": "plan", "plan": 1, "reasons": [reason], "actions": actions})
 }
 
-fn change(text: &str) -> Value {
+pub(super) fn change(text: &str) -> Value {
     json!({"kind": "changed", "user": "anna", "client": "ser1/pcs", "changes": [text], "more": 0})
 }
 
-fn seen(mut event: Value, by: u32, members: &[&str], quorate: bool) -> Value {
+pub(super) fn seen(mut event: Value, by: u32, members: &[&str], quorate: bool) -> Value {
     event["by"] = json!(by);
     event["observer"] = json!({"node": format!("ser{by}"), "members": members, "quorate": quorate,
         "is_whole": members.len() == 3});
@@ -80,7 +80,7 @@ fn an_operation_gets_its_cause_from_the_plan_that_it_refers_to() {
     };
     let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
     let entries = analyzed(vec![
-        plan("there is a new DC", &["start web on ser1"]),
+        plan("there is a new DC", &[]),
         lost("ser2"),
         lost("ser3"),
         linked(plan("ser3 is lost", &["start db on ser1", "and 9 more"]), &[3]),
@@ -157,7 +157,7 @@ fn an_earlier_lack_of_quorum_is_not_the_cause_of_a_failover() {
         json!({"kind": "took-over", "dc": "ser1", "quorate": false}),
         lost(1, "ser3"),
         json!({"kind": "took-over", "dc": "ser1", "quorate": true}),
-        plan("ser1 took over", &["start web on ser1"]),
+        plan("there is a new DC", &["start web on ser1"]),
         operation("start", "web", "ser1", 0),
     ]));
     assert!(texts[4].contains("because ser3 was lost"), "{texts:?}");
@@ -249,4 +249,61 @@ fn the_stop_of_a_dependent_is_not_blamed_on_an_unrelated_change() {
     let scope = Scope::new(&cib::parse(DOCUMENT).unwrap(), &["web".to_owned()]);
     assert_eq!(cause(Some(&scope)).user.as_deref(), Some("anna"));
     assert_eq!((cause(None).user, &*cause(None).text), (None, "the configuration changed"));
+}
+
+#[test]
+fn a_second_proof_that_a_node_is_off_is_shown_and_a_repeated_one_is_not() {
+    let fenced = |proof: &str| json!({"kind": "fenced", "node": "ser2", "proof": proof});
+    let texts = sentences(analyzed(["word", "word", "power"].map(fenced).into()));
+    assert_eq!(texts, ["ser2 is confirmed off: word", "ser2 is confirmed off: power"]);
+}
+
+#[test]
+fn a_side_without_quorum_is_a_minority_only_beside_one_with_quorum() {
+    let lost = |node: &str| json!({"kind": "lost", "node": node, "orderly": false});
+    let alone = seen(lost("ser1"), 3, &["ser3"], false);
+    let all = ["ser1", "ser2", "ser3"];
+    let is_minority = |next: Value| analyzed(vec![alone.clone(), next])[0].is_of_minority;
+    assert!(is_minority(seen(lost("ser3"), 1, &all[..2], true)));
+    assert!(is_minority(seen(plan("ser3 joined", &[]), 1, &all, true)));
+    let took_over = json!({"kind": "took-over", "dc": "ser1", "quorate": true});
+    assert!(!is_minority(seen(took_over, 1, &all, true)));
+}
+
+#[test]
+fn a_plan_that_ends_early_names_the_failed_action() {
+    let entries = analyzed(vec![
+        plan("ser2 is lost", &["fence ser2"]),
+        json!({"kind": "fencing-failed", "node": "ser2", "reason": "no device"}),
+        json!({"kind": "finished", "plan": 1, "done": 0, "skipped": 1}),
+    ]);
+    assert_eq!(entries[2].text, "plan 1 ended early; failed: fencing of ser2");
+}
+
+#[test]
+fn the_json_identifies_causes_and_arrivals_and_names_no_option_of_pcs() {
+    let joined = json!({"kind": "joined", "node": "ser1", "boot": "1", "adopted": 0});
+    let entries = analyzed(vec![
+        joined.clone(),
+        plan("ser1 joined", &["start web on ser1"]),
+        operation("start", "web", "ser1", 0),
+        joined,
+    ]);
+    let all = json!(entries);
+    assert_eq!([&all[2]["cause"]["by"], &all[2]["cause"]["number"]], [1, 1]);
+    assert_eq!([&all[0]["is_arrival"], &all[3]["is_arrival"]], [true, false]);
+    let short = account(entries, &HistoryRequest::default()).to_json();
+    assert_eq!(short[0]["text"], "Not shown: 2 plans, probes and repetitions (parameter 'full')");
+}
+
+#[test]
+fn a_dc_that_has_stopped_cleanly_is_not_lost_unless_it_is_fenced() {
+    let mut events = vec![
+        json!({"kind": "may-leave", "node": "ser1"}),
+        json!({"by": 2, "kind": "lost", "node": "ser1", "orderly": false}),
+    ];
+    let left = json!(analyzed(events.clone())[1]);
+    assert_eq!((&left["text"], &left["orderly"]), (&json!("ser1 left"), &json!(true)));
+    events.push(json!({"by": 2, "kind": "fenced", "node": "ser1", "proof": "power"}));
+    assert_eq!(analyzed(events)[1].text, "ser1 is lost");
 }

@@ -4,6 +4,7 @@
 
 pub(crate) mod arbitrator;
 pub(crate) mod can_act;
+pub(crate) mod causes;
 pub(crate) mod containers;
 pub(crate) mod convergence;
 pub(crate) mod deadlines;

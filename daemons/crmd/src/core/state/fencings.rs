@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::{BootId, Monotonic, NodeId};
 
+use crate::core::entry::NodeRecord;
 use crate::core::graph::ActionRef;
 use crate::core::interface::FencingProgress;
 
@@ -18,9 +19,9 @@ const RETRY_DELAY_MAX_MS: u64 = 60_000;
 pub(in crate::core) struct Fencings {
     under_way: BTreeMap<NodeId, PendingFencing>,
     failed: BTreeMap<NodeId, Failed>,
-    /// For each node, the boot ID of its last logged fencing, so that a fencing is logged only
-    /// once.
-    logged: BTreeMap<NodeId, BootId>,
+    /// For each node, the boot ID, the number of readmissions and the proof of its last logged
+    /// fencing, so that a fencing is logged only once.
+    logged: BTreeMap<NodeId, (BootId, u32, String)>,
 }
 
 /// A pending fencing request.
@@ -103,10 +104,11 @@ impl Fencings {
         self.failed.contains_key(&node)
     }
 
-    /// Records that the fencing of `node` has been logged for this boot ID. Returns `false` if it
-    /// was already logged.
-    pub(in crate::core) fn mark_logged(&mut self, node: NodeId, boot: BootId) -> bool {
-        self.logged.insert(node, boot) != Some(boot)
+    /// Records that a fencing has been logged. Returns `false` if it was already logged. A node that
+    /// was confirmed off by mistake can be fenced again in the same boot.
+    pub(in crate::core) fn mark_logged(&mut self, record: &NodeRecord) -> bool {
+        let fencing = (record.boot, record.readmissions, record.proof.clone());
+        self.logged.insert(record.node, fencing.clone()) != Some(fencing)
     }
 
     /// Records a failure and schedules a retry. After `attempts` failures, the fencing is retried

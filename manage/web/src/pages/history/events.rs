@@ -46,13 +46,20 @@ pub(super) fn moment_url(time: Time) -> String {
     url::with_query("/history/moment", &[("at", &query_time(time))])
 }
 
+/// Returns the address of a moment as the side of `node` saw it, or else the side with quorum.
+pub(super) fn side_url(time: Time, node: Option<&str>) -> String {
+    let Some(node) = node else { return moment_url(time) };
+    url::with_query("/history/moment", &[("at", &query_time(time)), ("side", node)])
+}
+
 /// Renders entries, newest first. `entries` must be sorted oldest first. The entries at the time
 /// `marked` are emphasized.
 pub(super) fn table(entries: &[Entry], marked: Option<Time>) -> Markup {
     let rows = html! {
         @for entry in entries.iter().rev() {
             tr aria-current=[(marked == Some(entry.time)).then_some("time")] {
-                th.nowrap scope="row" { a href=(moment_url(entry.time)) { (ui::time(entry.time)) } }
+                @let side = entry.side.as_ref().and(entry.recorder());
+                th.nowrap scope="row" { a href=(side_url(entry.time, side)) { (ui::time(entry.time)) } }
                 td.grow.secondary[entry.is_detail] {
                     @if let Some((state, word)) = entry.event.as_ref().and_then(alarm) {
                         (state.label(word)) " "

@@ -80,8 +80,8 @@ impl Lanes {
     /// Replays `entries`, which must be complete and sorted by time.
     pub(super) fn derive(entries: &[Entry], present: &Present) -> Self {
         let Some(first) = entries.first() else { return Self::default() };
-        // A partition without quorum cannot tell a lost node from a broken network.
-        let trusted = entries.iter().filter(|one| one.side.as_ref().is_none_or(|s| s.has_quorum));
+        // The side with quorum tells the past, if there is one.
+        let trusted = entries.iter().filter(|one| !one.is_of_minority);
         let events: Vec<(Time, &JournalEvent)> =
             trusted.filter_map(|entry| Some((entry.time, entry.event.as_ref()?))).collect();
         Self {

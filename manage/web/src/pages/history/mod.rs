@@ -9,6 +9,7 @@ mod moment;
 mod timeline;
 
 pub(super) use events::recent;
+pub(super) use moment::sides;
 
 use crate::form::Form;
 use crate::route::Route;

@@ -12,7 +12,7 @@ use status::clock;
 use status::seen::ClusterSnapshot;
 use status::time::Time;
 
-use super::events::{self, moment_url, query_time};
+use super::events::{self, query_time, side_url};
 use super::frame;
 use crate::context::Context;
 use crate::failure::{Failure, FailureKind, Result};
@@ -43,7 +43,11 @@ struct Decisions {
 }
 
 impl Decisions {
-    fn around(entries: &[Entry], at: Time) -> Self {
+    /// Considers only the side of the node `side`, or else the side with quorum.
+    fn around(entries: &[Entry], at: Time, side: Option<&str>) -> Self {
+        let is_own =
+            |entry: &&Entry| side.map_or(!entry.is_of_minority, |one| entry.is_seen_by(one));
+        let entries: Vec<&Entry> = entries.iter().filter(is_own).collect();
         let plans = || {
             entries.iter().filter_map(|entry| match &entry.event {
                 Some(JournalEvent::Plan { actions, .. }) => Some((entry.time, !actions.is_empty())),
@@ -88,10 +92,12 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     if !context.request.user.is_superuser() {
         return Err(Failure::new(FailureKind::Forbidden, events::DENIED));
     }
+    let side = Some(context.query.text("side").to_owned()).filter(|node| !node.is_empty());
+    let side = side.as_deref();
     let (mut decisions, mut around) = (Decisions::default(), Vec::new());
     let nothing = HistoryRequest { from: Some(at), to: Some(at), ..HistoryRequest::default() };
     let history = context.session.inspect_history(&nothing, |all| {
-        (decisions, around) = (Decisions::around(all, at), entries_around(all, at));
+        (decisions, around) = (Decisions::around(all, at, side), entries_around(all, at));
     });
     let events = match history {
         Ok(_) if around.is_empty() => html! { p.secondary { "No event is recorded." } },
@@ -99,10 +105,14 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         Err(error) => html! { p.secondary { (events::error_text(&error)) } },
     };
     let decision_time = decisions.response.unwrap_or(at);
-    let request = ExplainRequest { input: ExplainInput::At(decision_time), ..Default::default() };
+    let input = match side {
+        Some(node) => ExplainInput::SeenBy(node.to_owned(), decision_time),
+        None => ExplainInput::At(decision_time),
+    };
+    let request = ExplainRequest { input, ..Default::default() };
     let (decision, state) = match context.session.explain(&request) {
         Ok(report) => {
-            let decision = decision(&report, &decisions.causes, &context.take_messages());
+            let decision = decision(&report, side, &decisions.causes, &context.take_messages());
             (decision, past_state(context, report))
         }
         Err(error) => (ui::empty(&missing_decision(&error), &html! {}), html! {}),
@@ -118,8 +128,8 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         (state)
     };
     let steps = html! {
-        @if let Some(time) = decisions.earlier { a.button href=(moment_url(time)) { "Earlier decision" } }
-        @if let Some(time) = decisions.later { a.button href=(moment_url(time)) { "Later decision" } }
+        @if let Some(time) = decisions.earlier { a.button href=(side_url(time, side)) { "Earlier decision" } }
+        @if let Some(time) = decisions.later { a.button href=(side_url(time, side)) { "Later decision" } }
     };
     let title = format!("The cluster at {}", clock::local(at.unix_ms()));
     Ok(Page::new(Section::History, title, content).actions(steps).mode(Mode::Static).into())
@@ -146,6 +156,7 @@ fn missing_decision(error: &admin::Error) -> String {
 /// Renders the actions that the cluster planned, and the resources that it left stopped.
 fn decision(
     report: &ExplainReport,
+    side: Option<&str>,
     causes: &BTreeMap<String, Cause>,
     warnings: &[String],
 ) -> Markup {
@@ -158,6 +169,8 @@ fn decision(
         idle.iter().filter(|one| one.explanation.active_on.is_empty() && !is_instance(one)),
     );
     let at = query_time(decision.time);
+    let query =
+        Vec::from_iter([("at", at.as_str())].into_iter().chain(side.map(|one| ("side", one))));
     // The saved decision can be older than the last plan, whose causes then do not apply.
     let end = Time::from_unix_ms(decision.time.unix_ms() + RESPONSE_MS);
     let rows = html! {
@@ -169,7 +182,7 @@ fn decision(
             }
         }
         @for one in listed.iter().take(ACTIONS_MAX) {
-            @let address = url::with_query(&url::resource(one.base_id()), &[("at", &at)]);
+            @let address = url::with_query(&url::resource(one.base_id()), &query);
             tr {
                 th scope="row" { a href=(address) { (one.explanation.resource) } }
                 td {
@@ -186,6 +199,7 @@ fn decision(
         }
     };
     html! {
+        (sides(report))
         p {
             "The decision of " (ui::time(decision.time))
             @if is_quiet { " started and stopped nothing." } @else { " had these actions." }
@@ -196,6 +210,20 @@ fn decision(
             p.help { "Left out: " (ui::count(listed.len() - ACTIONS_MAX, "more resource")) "." }
         }
         @for warning in warnings { p.help { (warning) } }
+    }
+}
+
+/// Renders the side of a split cluster whose decision is shown, with links to the other sides.
+pub(crate) fn sides(report: &ExplainReport) -> Markup {
+    let Some((own, others)) = report.sides.split_first() else { return html! {} };
+    html! {
+        p {
+            "The cluster was split. This is the decision of " strong { (own.side) } "."
+            @for other in others {
+                @let address = side_url(other.decision.time, other.side.nodes.first().map(String::as_str));
+                " " a href=(address) { "Show the decision of " (other.side) } "."
+            }
+        }
     }
 }
 
@@ -245,9 +273,26 @@ mod tests {
             Entry::parse(event.to_string()).unwrap()
         });
         let time = |ms| Some(Time::from_unix_ms(ms));
-        let around = |ms| Decisions::around(&entries, Time::from_unix_ms(ms));
+        let around = |ms| Decisions::around(&entries, Time::from_unix_ms(ms), None);
         let Decisions { response, earlier, later, .. } = around(9_950);
         assert_eq!([response, earlier, later], [10_020, 1_000, 30_000].map(time));
         assert_eq!(around(9_000), Decisions { later: time(10_020), ..Decisions::default() });
+    }
+
+    #[test]
+    fn an_event_opens_the_decision_of_its_own_side() {
+        let plans = [(1_000, "c", &["c"][..]), (1_500, "a", &["a", "b"])];
+        let entries = plans.map(|(time, node, members)| {
+            let observer =
+                json!({"node": node, "members": members, "quorate": node == "a", "is_whole": false});
+            let plan = json!({"kind": "plan", "plan": 1, "reasons": [], "actions": [], "text": "",
+                "time": time, "observer": observer});
+            let mut entry = Entry::parse(plan.to_string()).unwrap();
+            entry.is_of_minority = node == "c";
+            entry
+        });
+        let response = |side| Decisions::around(&entries, Time::from_unix_secs(1), side).response;
+        assert_eq!(response(Some("c")), Some(Time::from_unix_secs(1)));
+        assert_eq!([response(Some("b")), response(None)], [None, None]);
     }
 }

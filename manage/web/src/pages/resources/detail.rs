@@ -124,9 +124,18 @@ fn request(context: &Context, id: &str) -> Result<ExplainRequest> {
                 "Only hacluster may see past states.",
             ));
         }
-        text => ExplainInput::At(parse_time(text).ok_or_else(|| {
-            Failure::field("at", format!("\"{text}\" is not a time. Use {}.", typed_time::EXAMPLES))
-        })?),
+        text => {
+            let time = parse_time(text).ok_or_else(|| {
+                Failure::field(
+                    "at",
+                    format!("\"{text}\" is not a time. Use {}.", typed_time::EXAMPLES),
+                )
+            })?;
+            match context.query.text("side") {
+                "" => ExplainInput::At(time),
+                node => ExplainInput::SeenBy(node.to_owned(), time),
+            }
+        }
     };
     let nodes_down = context.query.list("node-down");
     Ok(ExplainRequest { id: Some(id.to_owned()), input, nodes_down, ..ExplainRequest::default() })
@@ -189,6 +198,7 @@ fn banner(report: &ExplainReport) -> Markup {
                 "This is the cluster state that " (decision.node) " used for its decision at " (ui::time(decision.time)) "."
             }
         }
+        (history::sides(report))
     }
 }
 
