@@ -32,6 +32,8 @@ pub(crate) enum AdminRequest {
     Enabled(&'static str, bool),
     /// Makes a resource prefer a node.
     Prefer(&'static str, NodeId),
+    /// Forbids a resource on every node.
+    BanEverywhere(&'static str),
     /// Sets the `remote-token` of a connection.
     RemoteToken(&'static str, u64),
     /// Clears all resource failures.
@@ -250,6 +252,11 @@ impl World {
             AdminRequest::Prefer(name, node) => modify(format!(
                 "<constraints><rsc_location id='{name}-moved' rsc='{name}' node='n{node}' \
                  score='1000'/></constraints>"
+            )),
+            AdminRequest::BanEverywhere(name) => modify(format!(
+                "<constraints><rsc_location id='{name}-banned' rsc='{name}'><rule id='{name}-all' \
+                 score='-INFINITY'><expression id='{name}-any' attribute='#uname' \
+                 operation='defined'/></rule></rsc_location></constraints>"
             )),
             AdminRequest::RemoteToken(name, ms) => modify(format!(
                 "<primitive id='{name}'>{}</primitive>",

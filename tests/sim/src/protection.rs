@@ -43,7 +43,7 @@ pub enum Protection {
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 32] = [
+    pub const ALL: [(&'static str, Self); 33] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -76,6 +76,7 @@ impl Protection {
         ("stable-view-before-fencing", Self::Safeguard(Safeguard::StableViewBeforeFencing)),
         ("unfencing-voids-licence", Self::Safeguard(Safeguard::UnfencingVoidsLicence)),
         ("causes-expire", Self::Safeguard(Safeguard::CausesExpire)),
+        ("missing-resource-is-problem", Self::Safeguard(Safeguard::MissingResourceIsProblem)),
     ];
 
     /// Returns `true` if the cluster generated from `seed` can have the failure that this

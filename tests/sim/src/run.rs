@@ -6,7 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use model::Safeguard;
 
 use crate::counts::Counts;
-use crate::invariants::{convergence, kept_writes, lockspaces, monitors, problems_end, way_back};
+use crate::invariants::{
+    convergence, health, kept_writes, lockspaces, monitors, problems_end, way_back,
+};
 use crate::protection::Protection;
 use crate::world::World;
 
@@ -141,7 +143,29 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
         }
         world.disturb();
     }
-    recover(world)
+    let recovery_ms = recover(world);
+    judge_health(world);
+    recovery_ms
+}
+
+/// Judges the health of the recovered cluster, and of each state that follows.
+fn judge_health(world: &mut World) {
+    // A cleanup may still be running.
+    if world.failure.is_none() && !world.client.is_done() {
+        run_until_healthy(world);
+    }
+    if world.failure.is_none() {
+        world.record_check(health::check(world, true));
+    }
+    for (request, is_as_configured) in health::STAGES {
+        if world.failure.is_some() {
+            return;
+        }
+        world.client.enqueue(request);
+        let settled = run_until_steady(world, health::is_stopped);
+        let settled = settled.map_err(|why| format!("invariant 6: {why}"));
+        world.record_check(settled.and_then(|()| health::check(world, is_as_configured)));
+    }
 }
 
 /// Ends the faults, and returns the time until the cluster was healthy.

@@ -114,6 +114,9 @@ impl Diagnosis {
         options: &pengine::Options,
     ) {
         let Observation { cib, snapshot, now, .. } = *observation;
+        if !model::Safeguard::MissingResourceIsProblem.is_enabled() {
+            return;
+        }
         let known: Vec<&Problem> = self.problems().collect();
         let now = WallTime::from_secs(now.unix_secs());
         let found = placement::problems(cib, snapshot, &known, now, options);

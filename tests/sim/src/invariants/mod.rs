@@ -8,6 +8,7 @@ pub(crate) mod causes;
 pub(crate) mod containers;
 pub(crate) mod convergence;
 pub(crate) mod deadlines;
+pub(crate) mod health;
 pub(crate) mod healthy_node;
 pub(crate) mod judges;
 pub(crate) mod kept_writes;

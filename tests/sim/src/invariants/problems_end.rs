@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use crmd::core::Now;
 use model::NodeId;
-use status::problem::ProblemKind;
+use status::problem::{Problem, ProblemKind};
 
 use crate::host::Host;
 
@@ -25,11 +25,14 @@ pub(crate) fn check(
         let Some(daemon) = &host.core else { continue };
         let waits = daemon.core.waits(now(*node)).into_iter().map(|wait| wait.problem);
         let mut all = daemon.core.problems(now(*node)).into_iter().chain(waits);
-        if let Some(problem) =
-            all.find(|problem| !problem.is_event && problem.kind != ProblemKind::FencingRefuted)
-        {
+        if let Some(problem) = all.find(is_lasting) {
             return Err(format!("invariant 12: n{node} still shows \"{}\"", problem.message));
         }
     }
     Ok(())
+}
+
+/// Returns `false` for a problem that reports a past event.
+pub(crate) fn is_lasting(problem: &Problem) -> bool {
+    !problem.is_event && problem.kind != ProblemKind::FencingRefuted
 }

@@ -1,0 +1,109 @@
+//! Invariant 26: the health of a settled cluster is good exactly if all is as configured.
+//!
+//! After the recovery, the operator takes the cluster through the states of [`STAGES`]. The
+//! simulator sees on its hosts whether the resource runs, and knows from its own commands whether it
+//! should. Every node must give the matching answer.
+//!
+//! The problems that invariant 12 exempts are left out, because they report past events.
+
+use std::collections::BTreeMap;
+
+use crmd::core::Now;
+use model::{NodeId, ResourceId};
+use node::core::NodeCore;
+use status::diagnosis::{self, Diagnosis, Observation};
+use status::fencings::FencerInfo;
+use status::live::{LiveInfo, LiveLog, LiveNode, LiveRemoteNode};
+use status::problem::Severity;
+use status::seen::ClusterSnapshot;
+use status::time::Time;
+
+use super::{convergence, problems_end};
+use crate::client::AdminRequest;
+use crate::world::World;
+
+/// The resource that the operator stops. No other resource needs it.
+pub(crate) const RESOURCE: &str = "b";
+
+/// The commands that follow the recovery, each with the health that must result. A resource that
+/// may run nowhere is missing, unless it is disabled.
+pub(crate) const STAGES: [(AdminRequest, bool); 2] = [
+    (AdminRequest::BanEverywhere(RESOURCE), false),
+    (AdminRequest::Enabled(RESOURCE, false), true),
+];
+
+/// Checks that the cluster has settled with [`RESOURCE`] stopped.
+pub(crate) fn is_stopped(world: &World) -> Result<(), String> {
+    let resource = ResourceId::from(RESOURCE);
+    if !world.client.is_done() || world.all_hosts().any(|(_, host)| host.active.contains(&resource))
+    {
+        return Err(format!("{RESOURCE} has not stopped"));
+    }
+    convergence::check(&world.hosts, |node| world.daemon_clocks(node))?;
+    convergence::check_remote_nodes(world)
+}
+
+/// Checks that every node reports good health exactly if `is_as_configured`.
+pub(crate) fn check(world: &World, is_as_configured: bool) -> Result<(), String> {
+    for (node, host) in &world.hosts {
+        let Some(daemon) = &host.core else { continue };
+        let (core, now) = (&daemon.core, world.daemon_clocks(*node));
+        let (cib, info, options) =
+            (core.document(), live_info(core, now), pengine::Options::default());
+        let snapshot = ClusterSnapshot::of(&cib, now.wall, &options);
+        let observation = Observation {
+            cib: &cib,
+            snapshot: &snapshot,
+            live: Some(&info),
+            hosts: &BTreeMap::new(),
+            now: Time::from_unix_ms(now.wall.0),
+        };
+        let found = Diagnosis::complete(&observation, &options);
+        if diagnosis::is_healthy(&info, found.problems()) != is_as_configured {
+            let why = match found.problems().find(|one| one.severity == Severity::Critical) {
+                Some(problem) => {
+                    format!("all is as configured, but it shows \"{}\"", problem.message)
+                }
+                None => format!("it reports good health, but {RESOURCE} should run and does not"),
+            };
+            return Err(format!("invariant 26: on n{node}, {why}"));
+        }
+    }
+    Ok(())
+}
+
+/// Returns the live status of a node, as far as its core knows it.
+fn live_info(core: &NodeCore, now: Now) -> LiveInfo {
+    let name = |id: NodeId| core.name_of(id);
+    let node = |id: &NodeId| LiveNode {
+        id: id.0,
+        name: name(*id),
+        member: core.view().members.contains_key(id),
+        ..LiveNode::default()
+    };
+    let remote_nodes = core.controller().remote_nodes().map(|one| LiveRemoteNode {
+        name: one.name.to_string(),
+        router: one.router.map(name),
+        is_connected: one.is_connected,
+        away: None,
+        may_hide_resources: core.may_hide_resources(&one),
+        failure: one.failure,
+    });
+    let leader = core.leadership().leader;
+    let self_fencing = core.fencer().self_fencing_nodes();
+    let mut info = LiveInfo {
+        local_node: name(core.settings().me),
+        quorate: core.view().quorate,
+        dc: core.dc().map(name),
+        dc_has_log: leader.is_some() && leader == core.dc(),
+        nodes: core.settings().nodelist.keys().map(node).collect(),
+        log: LiveLog { leader: leader.map(name), ..LiveLog::default() },
+        fencer: Some(FencerInfo { self_fencing, distrusted: Vec::new() }),
+        executor_connected: core.is_executor_connected(),
+        remote_nodes: remote_nodes.collect(),
+        ..LiveInfo::default()
+    };
+    info.set_problems(core.problems(now).into_iter().filter(problems_end::is_lasting).collect());
+    info.set_waits(core.waits(now));
+    info
+}
