@@ -170,7 +170,7 @@ impl Context {
         let mut session = Session::new(source(&arguments), host)
             .with_observer(Printer { is_interactive: hints })
             .with_force(arguments.has("--force"));
-        session.replace_dry_run(arguments.has("--plan").then(DryRun::default));
+        session.replace_dry_run(arguments.has("--plan").then(DryRun::of_request));
         Self {
             shows_sentences: arguments.has("--plan"),
             arguments,

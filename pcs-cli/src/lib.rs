@@ -39,6 +39,7 @@ mod time_option;
 mod usage;
 
 use action::syntax::{self, ArgumentError, Arguments};
+use admin::plan::{DryRun, Teardown};
 pub use capabilities::CAPABILITIES;
 use context::{Cli, Context, Failure};
 
@@ -68,13 +69,33 @@ pub fn run(argv: &[String]) -> i32 {
         context.deprecated("'--master' is now '--promoted'; the old spelling still works");
     }
     context.warn_of_numbers();
-    let result =
-        context.prepare().and_then(|()| dispatch(&mut context)).and_then(|()| context.show_plan());
+    let result = context
+        .prepare()
+        .and_then(|()| confirm_plan(&context))
+        .and_then(|()| dispatch(&mut context))
+        .and_then(|()| context.show_plan());
     let code = match result {
         Ok(()) => 0,
         Err(failure) => context.explain(&failure),
     };
     if !context.flush() && code == 0 { 1 } else { code }
+}
+
+/// With `--if-plan`, runs the command as a plan first, and fails if the fingerprint differs.
+fn confirm_plan(context: &Context) -> Cli {
+    let Some(shown) = context.arguments.value("--if-plan").filter(|_| !context.has("--help"))
+    else {
+        return Ok(());
+    };
+    let mut trial = Context::new(context.arguments.clone());
+    // The real run prints the warnings.
+    trial.session = trial.session.with_observer(|_: admin::Progress| ());
+    trial.session.replace_dry_run(Some(DryRun::of_request()));
+    trial.prepare()?;
+    dispatch(&mut trial)?;
+    let dry_run = trial.session.replace_dry_run(None).unwrap_or_default();
+    let checked = dry_run.into_plan(Teardown::Free).and_then(|plan| plan.check_fingerprint(shown));
+    checked.map_err(|error| trial.failure(&error))
 }
 
 /// Returns the version of pcs and pcsd. If `full` is set, adds a line that lists all capabilities.

@@ -288,12 +288,26 @@ fn edits_are_one_change_of_the_required_version() {
 }
 
 #[test]
-fn an_error_names_the_steps_that_are_applied_already() {
+fn a_list_with_a_refused_action_changes_nothing() {
     with_agents(|| {
         let (home, delete) = (home(), json!({"action": "resource.delete", "resource": "gone"}));
-        let text = |actions| apply(&home, actions).unwrap_err().plain_text();
-        assert!(!text(delete.clone()).contains("stay in effect"));
-        assert!(text(json!([address("a", "10.0.0.1"), delete])).contains("stay in effect"));
+        let error = apply(&home, json!([address("a", "10.0.0.1"), delete])).unwrap_err();
+        assert_eq!(
+            (error.applied_actions(), error.field_errors()[0].field.as_str()),
+            (0, "resource")
+        );
+        assert!(!home.document().contains("10.0.0.1"));
+    });
+}
+
+#[test]
+fn an_error_names_the_steps_that_are_applied_already() {
+    with_agents(|| {
+        // A cleanup can be planned on a file, but needs a cluster.
+        let (home, cleanup) = (home(), json!({"action": "resource.cleanup"}));
+        let error = apply(&home, json!([address("a", "10.0.0.1"), cleanup])).unwrap_err();
+        assert_eq!(error.applied_actions(), 1);
+        assert!(error.plain_text().contains("stay in effect"));
         assert!(home.document().contains("10.0.0.1"));
     });
 }

@@ -206,3 +206,41 @@ fn a_plan_names_the_problems_that_it_creates() {
     let plan = home.pcs("resource meta IP priority=1 --plan");
     assert!(!plan.contains("new problem"), "{plan}");
 }
+
+#[test]
+fn a_change_can_require_the_actions_of_its_plan() {
+    let home = running();
+    let plan = home.pcs("node standby ser1 --plan --output-format=json");
+    let plan: serde_json::Value = serde_json::from_str(&plan).unwrap();
+    let command = format!("node standby ser1 --if-plan={}", plan["fingerprint"].as_str().unwrap());
+    let online = home.document();
+    let target = r#"uname="ser2" in_ccm="true" crmd="online" join="member" expected="member""#;
+    home.set_cib(
+        &online.replace(target, r#"uname="ser2" in_ccm="false" crmd="offline" expected="down""#),
+    );
+    assert!(home.pcs(&command).contains("other actions than its plan has shown"));
+    assert!(!home.document().contains("standby"));
+    home.set_cib(&online);
+    home.assert_silent(&[&command]);
+    assert!(home.document().contains("standby"));
+}
+
+#[test]
+fn the_plan_of_a_refresh_starts_nothing_that_runs() {
+    assert_eq!(
+        running().pcs("resource refresh IP --plan"),
+        "Plan (nothing has been changed):
+  The cluster would not start, stop, move or promote anything
+"
+    );
+}
+
+#[test]
+fn a_plan_lists_a_start_that_was_blocked_before() {
+    let home = running();
+    home.pcs("resource create first ocf:test:Address ip=10.0.0.2 --disabled");
+    home.pcs("resource create second ocf:test:Address ip=10.0.0.3");
+    home.pcs("constraint order first then second id=link");
+    let plan = home.pcs("constraint delete link --plan");
+    assert!(plan.contains("The cluster would:\n    Start second"), "{plan}");
+}

@@ -115,6 +115,10 @@ fn plan_and_apply(world: &World, client: &ApiClient) -> TestResult {
     let task = || client.get(accepted.header("location")).map(|response| response.json);
     world.wait("the task", || Ok(task()?["state"] != "running"))?;
     same(&task()?["state"], "done")?;
+    let version = client.get("configuration")?.header("etag").trim_matches('"').to_owned();
+    same(&task()?["version"], version.as_str())?;
+    let listed = serde_json::json!({"tasks": [{"id": task()?["id"], "state": "done"}]});
+    crate::json::ensure_fits(&client.get("tasks")?.json, &listed)?;
     same(&client.get("resources/db")?.json["resources"][0]["nodes"], [world.name(1 - home)])
 }
 

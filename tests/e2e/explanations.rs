@@ -250,6 +250,8 @@ fn access_lists(world: &World) -> TestResult {
     world.expect_output(0, &plan, &note)?;
     world.expect_json(0, &plan, &json!({"steps": [{"actions": [], "anyway": []}]}))?;
     world.expect_failure(0, &anna("pcs resource update vault hang=1"), &["permission denied"])?;
+    let forbidden = anna("pcs resource update vault hang=1 --plan");
+    world.expect_failure(0, &forbidden, &["access lists do not let"])?;
     world.run_ok(0, "pcs acl permission add limited deny xpath //constraints")?;
     world.run_ok(0, "pcs constraint location vault avoids ser1 ser2")?;
     let hidden =

@@ -60,6 +60,7 @@ mod problems;
 mod program;
 mod quorum;
 mod quorum_device;
+mod random_plans;
 mod remote_nodes;
 mod remote_status;
 mod remote_transitions;
@@ -175,6 +176,7 @@ fn scenarios() -> Vec<Scenario> {
         // The tests from here on run beside a browser. Add those that measure time further up.
         access::TESTS,
         web_access::TESTS,
+        random_plans::TESTS,
         alerts::TESTS,
         api::TESTS,
         actions::TESTS,
@@ -346,7 +348,10 @@ fn inside(name: &str) -> ExitCode {
     };
     let rounds = u32::try_from(crashes::round_count()).unwrap_or(u32::MAX);
     let makes_screenshots = web::screenshot_tests().iter().any(|other| other.name == name);
-    let is_long = makes_screenshots || splits::is_complete() || outages::is_complete();
+    let is_long = makes_screenshots
+        || random_plans::count() > 100
+        || splits::is_complete()
+        || outages::is_complete();
     let time = if is_long { LONG_TIME_MAX } else { TEST_TIME_MAX };
     world::start_test_timeout(time.saturating_add(ROUND_TIME_MAX.saturating_mul(rounds)), report);
     match (scenario.function)() {

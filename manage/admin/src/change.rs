@@ -108,6 +108,7 @@ impl Session {
             }
             self.refuse_members_as_remote_nodes(before, after)?;
             self.require_features(before, after)?;
+            self.check_planned_change(after)?;
             self.warn_of_arbitrators(before, after);
             self.warn_of_ambiguous_devices(before, after);
             for option in IgnoredOption::set_between(before, after) {

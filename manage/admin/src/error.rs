@@ -101,10 +101,18 @@ pub enum Error {
         "the configuration has version {actual}, not {required}, so nothing was changed; make a new plan"
     )]
     VersionMismatch { required: ConfigVersion, actual: ConfigVersion },
+    /// The change would cause other actions than its plan has shown. Nothing was changed.
+    #[error(
+        "this change would now cause other actions than its plan has shown, so nothing was changed; make a new plan"
+    )]
+    PlanChanged,
+    /// The cluster has work left, and cannot do it until a person removes the obstacle.
+    #[error("the cluster is blocked: {reason}")]
+    Blocked { reason: String },
     /// The cluster was still executing actions when the time to wait for it ran out.
     #[error("waiting timeout")]
     Timeout,
-    /// A change is applied, but operations have failed while the cluster acted on it.
+    /// A change is applied, but operations have failed, or resources are not where they should be.
     #[error("{}", failures.join("\n"))]
     OperationsFailed { failures: Vec<String> },
     #[error("Node '{0}' does not appear to exist in configuration")]
@@ -169,9 +177,10 @@ impl Error {
             | Self::Unsafe(error)
             | Self::NoQuorum(error) => error.code(),
             Self::Invalid { .. } | Self::Upgrade(_) => ExitCode::Config,
-            Self::Conflict { .. } | Self::Contention | Self::VersionMismatch { .. } => {
-                ExitCode::Old
-            }
+            Self::Conflict { .. }
+            | Self::Contention
+            | Self::VersionMismatch { .. }
+            | Self::PlanChanged => ExitCode::Old,
             Self::Unsupported(error) => error.refusal.exit_code(),
             Self::Timeout => ExitCode::Timeout,
             Self::Refused { code, .. }

@@ -16,6 +16,7 @@ use cib::edit::{EditError, Request, Target};
 use model::ExitCode;
 use model::ticket::{self, TicketEdit};
 use status::live::LiveInfo;
+use status::rights::Right;
 use wire::tools::action::WaitIdle;
 use wire::tools::cluster_client::ClusterClient;
 use wire::tools::{
@@ -279,6 +280,18 @@ impl Live {
 
     fn apply(&mut self, change: Change) -> Result<Outcome, LiveError> {
         Ok(self.runtime.block_on(self.client.apply(change)).map_err(failed)?.into_inner())
+    }
+
+    /// Fails if the access lists deny `right` to the caller. Changes nothing. An older daemon does
+    /// not know the question, which then succeeds.
+    pub fn check_right(&mut self, right: Right, patch: Option<&Element>) -> Result<(), LiveError> {
+        self.apply(Change {
+            caller: Some(self.caller.clone()),
+            action: right.action().to_owned(),
+            xml: patch.map(Element::to_xml).unwrap_or_default(),
+            ..Change::default()
+        })
+        .map(drop)
     }
 
     /// Changes the configuration if its version (`admin_epoch.epoch`) still equals `base`.

@@ -96,6 +96,18 @@ impl Stage {
         }
     }
 
+    /// Estimates the times again. `recorded` has further durations in milliseconds, each after its
+    /// resource and operation.
+    pub fn estimate_with(&mut self, document: &Element, recorded: &[(String, String, u64)]) {
+        let mut times = plan_time::Times::of(document, &self.graph);
+        recorded.iter().for_each(|(id, operation, ms)| times.add_usual(id, operation, *ms));
+        let schedule = plan_time::Schedule::of(&self.graph, &times);
+        for action in self.actions.iter_mut().chain(&mut self.anyway) {
+            action.down_ms = schedule.down_ms(&action.subject);
+        }
+        self.time = schedule.timing();
+    }
+
     /// Returns `true` if the change neither causes nor cancels any action.
     pub fn is_quiet(&self) -> bool {
         self.actions.is_empty() && self.prevented.is_empty()
@@ -156,7 +168,11 @@ pub fn stage_after(
     let is_in = |list: &[Consequence], one: &Consequence| list.iter().any(|o| o.is_same(one));
     let prevented =
         old.actions.iter().filter(|one| !is_in(&new_actions, one)).cloned().collect::<Vec<_>>();
-    let (anyway, actions) = new_actions.into_iter().partition(|one| is_in(&old.actions, one));
+    // An action that could not run before is a consequence of the change that lets it run.
+    let is_unaffected = |one: &Consequence| {
+        old.actions.iter().any(|was| was.is_same(one) && (one.blocked || !was.blocked))
+    };
+    let (anyway, actions) = new_actions.into_iter().partition(is_unaffected);
     let warnings = new.plan.report.messages.iter();
     Stage {
         configuration,

@@ -64,6 +64,11 @@ impl<'a> Times<'a> {
         times
     }
 
+    /// Adds the usual duration of an operation, unless the status section has one for the resource.
+    pub fn add_usual(&mut self, id: &'a str, operation: &'a str, ms: u64) {
+        self.anywhere.entry((id, operation)).or_insert(ms);
+    }
+
     fn add(&mut self, place: Option<(&'a str, &'a str)>, agent: Agent<'a>, entry: &'a Element) {
         let Some(operation) = entry.get("operation") else { return };
         let Some(ms) = entry.get("exec-time").and_then(|text| text.parse::<u64>().ok()) else {
@@ -259,5 +264,11 @@ mod tests {
         assert_eq!(schedule.timing().unknown, ["start of x on b"]);
         assert_eq!(schedule.down_ms("r"), Some(1000));
         assert_eq!(schedule.down_ms("x"), None);
+
+        let mut times = Times::of(&history, &graph);
+        times.add_usual("x", "start", 4000);
+        times.add_usual("r", "start", 9000);
+        let schedule = Schedule::of(&graph, &times);
+        assert_eq!((schedule.timing().ms, schedule.timing().unknown.len()), (4000, 0));
     }
 }

@@ -42,6 +42,7 @@ pub mod promotion;
 mod remedies;
 pub mod remote_nodes;
 pub mod result_xml;
+pub mod rights;
 pub mod root_cause;
 mod rows;
 pub mod scope;

@@ -15,9 +15,9 @@ pub const DIRECTOR_AGENT: &str = "ocf:systole:director";
 
 /// A primitive with all its instances, or a bundle with the primitives that its replicas are for.
 #[derive(Debug)]
-pub(crate) struct Service<'a> {
-    pub(crate) id: &'a str,
-    pub(crate) instances: Vec<&'a ResourceStatus>,
+pub struct Service<'a> {
+    pub id: &'a str,
+    pub instances: Vec<&'a ResourceStatus>,
     /// `true` if the service is enabled and managed, and this site has its tickets.
     pub(crate) is_wanted: bool,
 }
@@ -37,13 +37,13 @@ impl Service<'_> {
     }
 
     /// Returns `true` if the service should run, and is known to run nowhere.
-    pub(crate) fn is_missing(&self) -> bool {
+    pub fn is_missing(&self) -> bool {
         self.is_wanted && !self.is_active() && !self.is_in_doubt()
     }
 }
 
 /// Returns all services in the order of the configuration.
-pub(crate) fn all(status: &Status) -> Vec<Service<'_>> {
+pub fn all(status: &Status) -> Vec<Service<'_>> {
     matching(status, |_| true)
 }
 

@@ -146,7 +146,11 @@ impl Context {
     ) {
         self.progress.0.replace(None);
         send(&Frame::Started { title, next }, &[]);
-        send(&Frame::Finished(work(&mut self.session).err()), &[]);
+        let result = work(&mut self.session);
+        if let Some(version) = self.session.committed_version() {
+            send(&Frame::Committed(version.to_string()), &[]);
+        }
+        send(&Frame::Finished(result.err()), &[]);
     }
 
     /// Encrypts a value for a hidden field of this log-in.

@@ -17,6 +17,10 @@ pub struct Failure {
     pub fields: Vec<FieldError>,
     /// `true` if the same request could succeed with `force`.
     pub is_forceable: bool,
+    /// The number of actions at the beginning of the list that are applied, and stay in effect.
+    /// Absent if there are none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub applied_actions: Option<usize>,
 }
 
 /// An error in the format of RFC 9457.
@@ -45,12 +49,18 @@ pub enum FailureKind {
     Conflict,
     /// The configuration has changed since the plan was made.
     VersionMismatch,
+    /// The change would cause other actions than its plan has shown.
+    PlanChanged,
     TooLarge,
     UnsupportedMediaType,
     /// The request is not valid for this cluster.
     Rejected,
-    /// The change is applied, but a resource has failed to start or stop.
+    /// An action has failed after earlier ones were applied. `applied_actions` has their number.
+    PartlyApplied,
+    /// The change is applied, but a resource has failed to stop, runs nowhere, or has moved back.
     OperationFailed,
+    /// The change is applied, but the cluster cannot act, for example because a fencing fails.
+    Blocked,
     /// The client has too many requests, streams or failed log-ins.
     TooManyRequests,
     /// The cluster is not running on this host.
@@ -75,10 +85,15 @@ impl FailureKind {
             Self::MethodNotAllowed => (405, "This method is not allowed here"),
             Self::Conflict => (409, "Conflict with another change"),
             Self::VersionMismatch => (412, "The configuration has changed"),
+            Self::PlanChanged => (412, "The plan has changed"),
             Self::TooLarge => (413, "The request is too large"),
             Self::UnsupportedMediaType => (415, "The content type is not supported"),
             Self::Rejected => (422, "This cannot be done"),
-            Self::OperationFailed => (422, "The change is applied, but a resource has failed"),
+            Self::OperationFailed => {
+                (422, "The change is applied, but a resource is not in the intended state")
+            }
+            Self::PartlyApplied => (422, "Only a part of the change is applied"),
+            Self::Blocked => (503, "The change is applied, but the cluster cannot act"),
             Self::TooManyRequests => (429, "Too many requests"),
             Self::Internal => (500, "An internal error occurred"),
             Self::NotRunning => (503, "The cluster is not running on this host"),
@@ -91,7 +106,13 @@ impl FailureKind {
 
 impl Failure {
     pub fn new(kind: FailureKind, detail: impl Into<String>) -> Self {
-        Self { kind, detail: detail.into(), fields: Vec::new(), is_forceable: false }
+        Self {
+            kind,
+            detail: detail.into(),
+            fields: Vec::new(),
+            is_forceable: false,
+            applied_actions: None,
+        }
     }
 
     pub(crate) fn not_found(detail: impl Into<String>) -> Self {
@@ -116,18 +137,42 @@ impl Failure {
 
 impl From<admin::Error> for Failure {
     fn from(error: admin::Error) -> Self {
+        let applied_actions = Some(error.applied_actions()).filter(|count| *count > 0);
         let kind = match (&error, error.exit_code()) {
+            (_, ExitCode::Indeterminate) => FailureKind::OutcomeUnknown,
+            _ if applied_actions.is_some() => FailureKind::PartlyApplied,
+            (admin::Error::PlanChanged, _) => FailureKind::PlanChanged,
+            (admin::Error::Blocked { .. }, _) => FailureKind::Blocked,
             (admin::Error::VersionMismatch { .. }, _) => FailureKind::VersionMismatch,
             (admin::Error::OperationsFailed { .. }, _) => FailureKind::OperationFailed,
             (_, ExitCode::Disconnect) => FailureKind::NotRunning,
             (_, ExitCode::Old) => FailureKind::Conflict,
             (_, ExitCode::Quorum | ExitCode::NoDc) => FailureKind::NoQuorum,
-            (_, ExitCode::Indeterminate) => FailureKind::OutcomeUnknown,
             (_, ExitCode::Timeout) => FailureKind::Timeout,
             (_, ExitCode::InsufficientPriv) => FailureKind::Forbidden,
             _ => FailureKind::Rejected,
         };
         let (fields, is_forceable) = (error.field_errors(), error.is_forceable());
-        Self { kind, detail: error.plain_text(), fields, is_forceable }
+        Self { kind, detail: error.plain_text(), fields, is_forceable, applied_actions }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use admin::action::ActionError;
+
+    use super::*;
+
+    #[test]
+    fn a_partial_result_has_its_own_kind_unless_the_outcome_is_unknown() {
+        let of = |code, applied| {
+            let (text, fields) = (String::new(), Vec::new());
+            let error = ActionError { text, fields, is_forceable: false, code, applied };
+            let failure = Failure::from(admin::Error::from(error));
+            (failure.kind, failure.applied_actions)
+        };
+        assert_eq!(of(ExitCode::Error, 0), (FailureKind::Rejected, None));
+        assert_eq!(of(ExitCode::Quorum, 2), (FailureKind::PartlyApplied, Some(2)));
+        assert_eq!(of(ExitCode::Indeterminate, 1), (FailureKind::OutcomeUnknown, Some(1)));
     }
 }

@@ -93,6 +93,8 @@ pub enum Frame {
     Message(String),
     /// The actions for which the task is waiting now.
     Waiting(String),
+    /// The version of the configuration that the task's last commit has produced.
+    Committed(String),
     /// The end of the task, with its error if it failed.
     Finished(Option<Failure>),
 }
@@ -109,8 +111,18 @@ pub struct Task {
     /// The actions for which a running task is waiting.
     pub waiting: Option<String>,
     pub error: Option<Failure>,
+    /// The version of the configuration that a finished task has produced, if it committed one.
+    #[serde(default)]
+    pub version: Option<String>,
     /// The path of the page that shows the result.
     pub next: String,
+}
+
+/// The tasks of one user on one host.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct TaskList {
+    /// The running tasks and those that have ended within the last hour, oldest first.
+    pub tasks: Vec<Task>,
 }
 
 /// The state of a task.

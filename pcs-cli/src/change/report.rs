@@ -23,8 +23,8 @@ pub(super) fn print(
         (_, Done::Moved(outcome)) => {
             if !outcome.stayed {
                 context.warn(&format!(
-                    "resource '{}' did not stay where it was moved to: without the constraint another node has a higher \
-                     score (a resource-stickiness above the difference keeps it)",
+                    "resource '{}' did not stay where it was moved to: without the constraint the cluster prefers \
+                     another node (a higher resource-stickiness keeps it)",
                     outcome.location.resource
                 ));
             }

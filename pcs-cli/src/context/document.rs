@@ -178,7 +178,8 @@ impl Context {
             {
                 self.flush();
                 self.remark(&format!(
-                    "--if-version={version} in place of --plan does this unless the configuration changes first"
+                    "--if-version={version} --if-plan={} in place of --plan does this unless the configuration or the plan changes first",
+                    plan.fingerprint
                 ));
             }
         }

@@ -64,7 +64,7 @@ fn wait(context: &mut Context, words: &[String]) -> Cli {
         },
         _ => return Err(Failure::Usage { area: AREA, command: "wait" }),
     };
-    context.wait_until_done(Some(crate::context::wait_timeout(seconds)))?;
+    context.call(|session| session.wait_until_stable(crate::context::wait_timeout(seconds)))?;
     if context.is_plan() {
         return Ok(());
     }

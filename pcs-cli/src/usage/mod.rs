@@ -54,13 +54,14 @@ pub(crate) fn commands() -> impl Iterator<Item = Row> {
 }
 
 /// The options that every command accepts.
-pub(crate) const GLOBAL: [(&str, &str); 10] = [
+pub(crate) const GLOBAL: [(&str, &str); 11] = [
     ("-f", "Work on a file instead of the running cluster"),
     ("--corosync_conf", "Work on a corosync.conf instead of the cluster's own"),
     ("--debug", "Print more details"),
     ("--force", "Override errors where possible"),
     ("--help", "Show usage"),
     ("--hints", "Print hints 'always' or 'never'; by default only on a terminal"),
+    ("--if-plan", "Make the change only if its plan still has the fingerprint that --plan named"),
     ("--if-version", "Change the configuration only if it has the version that --plan named"),
     ("--plan", "Show what a change would do, without applying it"),
     ("--request-timeout", "Wait this many seconds for a response from another host"),

@@ -272,6 +272,15 @@ impl Browser {
     /// Applies the open plan, and returns the outcome that the dialog reports at the end.
     pub(super) fn try_apply(&mut self) -> TestResult<String> {
         self.click("Apply")?;
+        // A cluster that was still busy when the plan was shown may have another plan by now.
+        let is_new_plan = "front().innerText.includes('The state of the cluster has changed')";
+        self.wait("a response", &format!("control('Close') || {is_new_plan}"), &[])?;
+        if self.evaluate(is_new_plan, &[])? == true {
+            if let Some(name) = self.texts("label[for=confirmation] code")?.pop() {
+                self.fill(&format!("Type {name} to confirm"), &name)?;
+            }
+            self.click("Apply")?;
+        }
         let outcome = "control('Close') && normal(front().querySelector('[role=status], [role=alert]')?.innerText)";
         let outcome = self.wait("the end of the change", outcome, &[])?;
         self.check()?;

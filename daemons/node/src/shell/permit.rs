@@ -12,7 +12,9 @@ use tonic::transport::server::UdsConnectInfo;
 
 use cib::Element;
 use cib::acl::{self, Permissions};
-use model::NodeName;
+use cib::edit::Request;
+use model::{ExitCode, NodeName};
+use status::rights::Right;
 use wire::tools::Caller;
 
 /// The user who owns the cluster's files.
@@ -176,6 +178,30 @@ pub(crate) fn may_manage(caller: &Caller, document: &Element) -> Result<(), Stat
     match permissions(caller, document) {
         Permissions::All => Ok(()),
         Permissions::Listed { .. } => Err(refused(caller, "manage this node")),
+    }
+}
+
+/// Checks that the caller has a right. `patch` is the change that [`Right::Patch`] asks about. A
+/// patch that fails for another reason than the access lists passes.
+pub(crate) fn has_right(
+    caller: &Caller,
+    document: &Element,
+    right: Right,
+    patch: &str,
+) -> Result<(), Status> {
+    match (right, permissions(caller, document)) {
+        (_, Permissions::All) => Ok(()),
+        (Right::Status, Permissions::Listed { .. }) => may_change_status(caller, document),
+        (Right::Manage, Permissions::Listed { .. }) => may_manage(caller, document),
+        (Right::Patch, listed @ Permissions::Listed { .. }) => {
+            let patch = cib::parse(patch).map_err(|e| Status::invalid_argument(e.to_string()))?;
+            match listed.apply(document, &Request::Patch(patch)) {
+                Err(error) if error.code == ExitCode::InsufficientPriv => {
+                    Err(Status::permission_denied(error.message))
+                }
+                Ok(_) | Err(_) => Ok(()),
+            }
+        }
     }
 }
 

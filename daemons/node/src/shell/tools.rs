@@ -18,6 +18,7 @@ use tonic::{Request, Response, Status};
 use cib::{Element, XmlCache};
 use crmd::core::attributes::SetAttribute;
 use pengine::excerpt;
+use status::rights::Right;
 use wire::client::MESSAGE_MAX;
 use wire::tools::cluster_server::{Cluster, ClusterServer};
 use wire::tools::{
@@ -393,6 +394,12 @@ impl Cluster for Tools {
     async fn apply(&self, request: Request<Change>) -> Result<Response<Outcome>, Status> {
         let peer = LocalUser::of(request.extensions())?;
         let mut change = request.into_inner();
+        if let Some(right) = Right::of_action(&change.action) {
+            let (caller, document) = self.resolve_caller(peer, change.caller).await?;
+            let check = move || permit::has_right(&caller, &document, right, &change.xml);
+            tokio::task::spawn_blocking(check).await.map_err(ending)??;
+            return Ok(Response::new(Outcome::default()));
+        }
         // Only identify the caller here. The permissions are checked against the CIB that the
         // change is applied to.
         change.caller = Some(self.resolve_caller(peer, change.caller).await?.0);

@@ -12,7 +12,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use pcs::cluster::protocol::Right;
 use tokio::sync::oneshot;
 use web::FailureKind;
-use web::protocol::{self, API_PREFIX, Frame, REFRESH_HEADER, Task, User};
+use web::protocol::{self, API_PREFIX, Frame, REFRESH_HEADER, Task, TaskList, User};
 
 use super::guard::{is_reading, target, text};
 use super::response::Refusal;
@@ -39,6 +39,9 @@ pub(super) async fn handle(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (head, body) = request.into_parts();
+    if is_reading(&head) && head.uri.path().strip_prefix(API_PREFIX) == Some("/tasks") {
+        return list_tasks(&shared, &visitor, &head);
+    }
     let request = describe(&shared, &visitor, &head).await?;
     let is_denied = !is_reading(&head) && !request.user.may_write;
     let response = if is_reading(&head) {
@@ -58,6 +61,16 @@ pub(super) async fn handle(
         log_denial(&visitor, &head);
     }
     Ok(response)
+}
+
+/// Returns the tasks of the visitor. Only pcsd knows them, so no worker is needed.
+fn list_tasks(shared: &Shared, visitor: &Visitor, head: &Parts) -> Result<Response, Refusal> {
+    if head.uri.query().is_some_and(|query| !query.is_empty()) {
+        return Err(Refusal::new(FailureKind::Malformed, "This route takes no parameters."));
+    }
+    let list = TaskList { tasks: lock(&shared.tasks).list(&visitor.caller.user, Instant::now()) };
+    let body = serde_json::to_string(&list).unwrap_or_default();
+    Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
 fn log_denial(Visitor { caller, source, .. }: &Visitor, head: &Parts) {

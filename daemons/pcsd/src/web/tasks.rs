@@ -47,6 +47,7 @@ impl Tasks {
             messages: Vec::new(),
             waiting: None,
             error: None,
+            version: None,
             next: shorten(web::login::local_path(next)),
         };
         self.0.push(Entry { owner: owner.to_owned(), task: task.clone(), end: None });
@@ -55,11 +56,19 @@ impl Tasks {
 
     /// Returns a task if it belongs to `user`.
     pub(super) fn get(&mut self, id: &str, user: &str, now: Instant) -> Option<Task> {
+        self.of_user(user, now).find(|task| task.id == id).cloned()
+    }
+
+    /// Returns the tasks of `user`, oldest first.
+    pub(super) fn list(&mut self, user: &str, now: Instant) -> Vec<Task> {
+        self.of_user(user, now).cloned().collect()
+    }
+
+    fn of_user(&mut self, user: &str, now: Instant) -> impl Iterator<Item = &Task> {
         self.0.retain(|entry| {
             entry.end.is_none_or(|end| now.saturating_duration_since(end) < RETENTION)
         });
-        let entry = self.0.iter().find(|entry| entry.task.id == id && entry.owner == user)?;
-        Some(entry.task.clone())
+        self.0.iter().filter(move |entry| entry.owner == user).map(|entry| &entry.task)
     }
 
     /// Applies a frame of the task's worker. A finished task no longer changes.
@@ -76,6 +85,7 @@ impl Tasks {
             Frame::Waiting(text) => {
                 task.waiting = Some(shorten(&text)).filter(|_| !text.is_empty())
             }
+            Frame::Committed(version) => task.version = Some(shorten(&version)),
             Frame::Finished(error) => {
                 task.state = if error.is_some() { TaskState::Failed } else { TaskState::Done };
                 (task.waiting, task.error, *end) = (None, error, Some(now));
@@ -113,7 +123,10 @@ mod tests {
         assert_eq!(tasks.start("1", "ann", "Stop", "//example.org").next, "/");
         assert!(tasks.get("1", "bob", now).is_none());
         assert!(tasks.get("1", "ann", now + RETENTION).is_some());
+        assert!(tasks.list("bob", now).is_empty());
+        tasks.update("1", Frame::Committed("0.8".to_owned()), now);
         tasks.update("1", Frame::Finished(None), now + RETENTION);
+        assert_eq!(tasks.list("ann", now + RETENTION)[0].version.as_deref(), Some("0.8"));
         tasks.close("1", now + RETENTION);
         assert_eq!(tasks.get("1", "ann", now + RETENTION).unwrap().state, TaskState::Done);
         assert!(tasks.get("1", "ann", now + 2 * RETENTION).is_none());

@@ -138,7 +138,7 @@ fn parse_old_auth(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
     if input.has("-f") {
         input.refuse(&["--force", "--local", "--name", "-f"], false)?;
     }
-    input.refuse(&["--if-version", "--plan"], false)?;
+    input.refuse(&["--if-plan", "--if-version", "--plan"], false)?;
     input.deprecated(
         "'pcs cluster auth NODE...' is deprecated, use 'pcs host auth NODE...' instead",
     );

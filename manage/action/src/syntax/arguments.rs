@@ -187,7 +187,7 @@ impl Arguments {
                 && (self.has("-f") || !supported.contains(&"--skip-offline")));
         let is_implied = |option: &str| match option {
             "--debug" | "--help" | "--hints" => true,
-            "--plan" | "--if-version" => can_plan,
+            "--plan" | "--if-plan" | "--if-version" => can_plan,
             "--output-format" => can_plan && self.has("--plan"),
             _ => false,
         };

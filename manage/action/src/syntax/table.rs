@@ -10,8 +10,8 @@ use crate::{Action, FenceDeviceTest, ResourceClear};
 /// marks those that require a value.
 const OTHER_OPTIONS: &str = "--addr0= --addr1= --all --apply --as-cluster --async --at= --autocorrect \
     --booth-conf= --booth-key= --config --corosync_conf= --debug --defaults --diff-against= --enable \
-    --file= --force --from= --full --fullhelp --help --hide-inactive --hints= --if-version= \
-    --interactive --local --name= --no-expire-check --no-stop --no-wait --node= --node-down= \
+    --file= --force --from= --full --fullhelp --help --hide-inactive --hints= --if-plan= \
+    --if-version= --interactive --local --name= --no-expire-check --no-stop --no-wait --node= --node-down= \
     --node-up= --nodesc --output-format= --overwrite --plan --quiet --request-timeout= \
     --show-secrets --skip-offline --start --to= --token= --transport= --version --wait --watch \
     --xml= --yes";

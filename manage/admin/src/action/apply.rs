@@ -53,12 +53,20 @@ pub(super) fn check_names(actions: &[Action]) -> Result<(), ActionError> {
     }
 }
 
+fn is_edit(action: &Action) -> bool {
+    action.class() == Class::Edit
+}
+
+/// Splits actions into the parts that are each applied as a whole, or not at all.
+pub(super) fn groups(actions: &[Action]) -> impl Iterator<Item = &[Action]> {
+    actions.chunk_by(|one, next| is_edit(one) && is_edit(next))
+}
+
 impl Session {
     /// Applies actions in their order. Consecutive edits of the configuration are one commit.
     pub(super) fn apply_actions(&mut self, actions: &[Action], force: bool) -> Result {
-        let is_edit = |action: &Action| action.class() == Class::Edit;
         let mut applied = 0;
-        for group in actions.chunk_by(|one, next| is_edit(one) && is_edit(next)) {
+        for group in groups(actions) {
             let result = match group {
                 [action] if !is_edit(action) => {
                     self.apply_one(action, force).map_err(|error| error.at_fields_of(action))
@@ -135,13 +143,21 @@ impl Session {
                 self.announce(format!("The fence device {} responds.", test.device))
             }
             (Action::ResourceMove(request), Done::Moved(outcome)) => {
-                if !outcome.stayed {
+                let advice = "To make it stay, give it a higher resource-stickiness, or move it \
+                              with the option \"Keep a constraint\".";
+                if !outcome.stayed && self.is_dry_run() {
                     self.warn(Progress::Action(format!(
-                        "Warning: {} does not stay where it is moved to, because another node has \
-                         a higher score. It moves again at once, with a second outage. To make it \
-                         stay, move it with the option \"Keep a constraint\".",
+                        "Warning: {} does not stay where it is moved to, because the cluster \
+                         prefers another node. It moves again at once, with a second outage. {advice}",
                         request.resource
                     )));
+                } else if !outcome.stayed {
+                    let failure = format!(
+                        "{} did not stay where it was moved to, because the cluster prefers \
+                         another node. The {}. {advice}",
+                        request.resource, outcome.location
+                    );
+                    return Err(Error::OperationsFailed { failures: vec![failure] });
                 }
                 self.announce(format!("The {}", outcome.location));
             }

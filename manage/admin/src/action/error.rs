@@ -23,11 +23,19 @@ pub struct ActionError {
     /// `true` if the same request could succeed with `force`.
     pub is_forceable: bool,
     pub code: ExitCode,
+    /// The number of actions at the beginning of the change that are applied, and stay in effect.
+    pub applied: usize,
 }
 
 impl ActionError {
     pub(super) fn new(text: impl Into<String>) -> Self {
-        Self { text: text.into(), fields: Vec::new(), is_forceable: false, code: ExitCode::Error }
+        Self {
+            text: text.into(),
+            fields: Vec::new(),
+            is_forceable: false,
+            code: ExitCode::Error,
+            applied: 0,
+        }
     }
 
     /// Creates the error for one wrong field of an action.

@@ -2,6 +2,7 @@
 
 use model::ExitCode;
 use model::secret::Scrubber;
+use pcs::message::BoothMessage;
 use pcs::{Failed, Message, Report, Severity};
 
 use super::culprits::{self, Culprit};
@@ -9,6 +10,7 @@ use super::error::{ActionError, FieldError};
 use super::values::{self, Value};
 use crate::Error;
 use crate::advice::{Audience, sentence_of};
+use crate::booth::BoothError;
 use crate::director::{AddressConflict, DirectorError};
 use crate::hosts::{AuthFailure, HostsError};
 use crate::import::{ImportError, remarks_text};
@@ -47,6 +49,7 @@ impl Error {
                     .to_owned()
             }
             Self::Timeout => "The cluster is still busy. Its actions continue.".to_owned(),
+            Self::OperationsFailed { failures } => failures.join("\n"),
             Self::Import(error) => format!("{error}\n{}", remarks_text(error.remarks())),
             // These messages can begin with the name of a host, which must keep its case.
             Self::Auth(error) => error.to_string(),
@@ -109,7 +112,12 @@ impl Error {
             self.plain_text(),
             titles.join("; ")
         );
-        ActionError { text, ..self.flattened() }.into()
+        ActionError { text, applied: applied.len(), ..self.flattened() }.into()
+    }
+
+    /// Returns the number of actions that a change had applied before it failed with this error.
+    pub fn applied_actions(&self) -> usize {
+        if let Self::Action(error) = self { error.applied } else { 0 }
     }
 
     fn flattened(&self) -> ActionError {
@@ -118,6 +126,7 @@ impl Error {
             fields: self.field_errors(),
             is_forceable: self.is_forceable(),
             code: self.exit_code(),
+            applied: self.applied_actions(),
         }
     }
 
@@ -201,6 +210,17 @@ impl Error {
                     Culprit::named("server")
                 }
             },
+            Self::Booth(error) => Culprit::named(match error {
+                BoothError::Invalid(
+                    BoothMessage::TicketDoesNotExist { .. }
+                    | BoothMessage::TicketNameInvalid { .. },
+                )
+                | BoothError::TicketHeld { .. }
+                | BoothError::GrantedElsewhere { .. } => "ticket",
+                BoothError::UnknownSite { .. } | BoothError::NoLocalSite => "site",
+                BoothError::NotSetUp { .. } => "instance",
+                _ => return Vec::new(),
+            }),
             Self::Auth(error) => {
                 let culprit = |(host, failure): (&String, &AuthFailure)| match failure {
                     AuthFailure::WrongPassword => Culprit::named("password"),

@@ -2,9 +2,6 @@
 
 use pengine::status::{FailedOperation, Status};
 
-use crate::status::StatusRequest;
-use crate::{Error, Progress, Result, Session};
-
 /// The failures that existed before a change.
 #[derive(Debug)]
 pub(super) enum EarlierFailures {
@@ -23,7 +20,7 @@ impl EarlierFailures {
 
     /// Describes the new failures: first those that leave a resource down or unstoppable, and then
     /// the others.
-    fn new_in(&self, status: &Status) -> (Vec<String>, Vec<String>) {
+    pub(super) fn new_in(&self, status: &Status) -> (Vec<String>, Vec<String>) {
         let (mut lasting, mut others) = (Vec::new(), Vec::new());
         for failed in status.failed_operations.iter().filter(|one| !self.contains(one)) {
             let FailedOperation { resource, task, node, .. } = failed;
@@ -34,24 +31,6 @@ impl EarlierFailures {
             list.push(format!("The {task} of {id} failed on {node}."));
         }
         (lasting, others)
-    }
-}
-
-impl Session {
-    pub(super) fn earlier_failures(&mut self) -> EarlierFailures {
-        match self.state(&StatusRequest::default()) {
-            Ok(state) => EarlierFailures::Known(state.snapshot.status.failed_operations),
-            Err(_) => EarlierFailures::Before(status::clock::scheduler().0.secs()),
-        }
-    }
-
-    /// Fails if a new failure has left a resource down or unstoppable, and warns of the others.
-    pub(super) fn report_new_failures(&mut self, earlier: &EarlierFailures) -> Result {
-        // The change may have stopped the cluster on this node.
-        let Ok(state) = self.state(&StatusRequest::default()) else { return Ok(()) };
-        let (failures, others) = earlier.new_in(&state.snapshot.status);
-        others.iter().for_each(|text| self.warn(Progress::Action(format!("Warning: {text}"))));
-        if failures.is_empty() { Ok(()) } else { Err(Error::OperationsFailed { failures }) }
     }
 }
 

@@ -14,9 +14,11 @@ mod failures;
 mod hosts;
 mod lookup;
 mod operate;
+mod outcome;
 mod perform;
 mod plan;
 mod plan_hosts;
+mod precheck;
 mod quorum;
 mod remedies;
 mod secrets;
@@ -40,7 +42,7 @@ use self::secrets::{Filter, Secrets};
 use crate::plan::Plan;
 use crate::{Result, Session};
 
-/// A list of actions that are planned and applied together.
+/// A list of actions. It is checked as a whole, and then applied in its order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Change {
@@ -85,21 +87,32 @@ impl Session {
     /// change needs are asked for their state.
     pub fn plan_change(&mut self, change: &Change) -> Result<ChangePlan> {
         let mut planner = Planner::default();
-        let mut plan = self.plan(|session| {
-            session.within(change, |session, secrets| {
-                planner = Planner::new(change.force, secrets.private.clone());
-                planner.run(session, &change.actions)
-            })
-        })?;
+        let mut plan = self.plan_with(&mut planner, change)?;
         plan.nothing_to_do &= planner.effects.is_empty();
         Ok(ChangePlan { commands: planner.commands, plan, effects: planner.effects })
     }
 
-    /// Applies a change, and stops at its first error.
+    fn plan_with(&mut self, planner: &mut Planner, change: &Change) -> Result<Plan> {
+        self.plan(|session| {
+            session.within(change, |session, secrets| {
+                *planner = Planner::new(change.force, secrets.private.clone());
+                planner.run(session, &change.actions)
+            })
+        })
+    }
+
+    /// Checks a whole change, and applies it.
     ///
     /// Consecutive actions that only edit the configuration are committed together, or not at all.
-    /// The version of [`Self::require_version`] is that of the configuration before the change.
+    /// If a later action fails in spite of the check, [`crate::Error::applied_actions`] tells which
+    /// stay in effect. The version of [`Self::require_version`] is that of the configuration before
+    /// the change.
     pub fn apply_change(&mut self, change: &Change) -> Result {
+        self.check_whole(change)?;
+        self.apply_checked(change)
+    }
+
+    fn apply_checked(&mut self, change: &Change) -> Result {
         self.within(change, |session, _| session.apply_actions(&change.actions, change.force))
     }
 
@@ -109,23 +122,42 @@ impl Session {
     /// # Errors
     /// Returns [`crate::Error::Timeout`] if the cluster is still busy after ten minutes.
     pub fn settle(&mut self, change: &Change) -> Result {
-        if self.is_live() && change.actions.iter().any(Action::can_cause_transition) {
-            self.await_idle()?;
+        if self.is_watched(change)
+            && let Some(obstacle) = self.await_idle()?
+        {
+            self.warn_of_obstacle(&obstacle);
         }
         Ok(())
     }
 
-    /// Applies a change, waits as [`Self::settle`] does, and warns of the operations that failed.
+    /// Applies a change, waits for the cluster, and checks that it has reached the intended state.
     ///
     /// # Errors
-    /// Returns [`crate::Error::OperationsFailed`] if a resource has failed to stop, or is down because it
-    /// has failed to start.
+    /// Returns [`crate::Error::OperationsFailed`] if a resource has failed to stop, or runs nowhere
+    /// although it should. Returns [`crate::Error::Blocked`] if the cluster cannot do its work.
     pub fn apply_and_settle(&mut self, change: &Change) -> Result {
-        let is_watched = self.is_live() && change.actions.iter().any(Action::can_cause_transition);
-        let earlier = is_watched.then(|| self.earlier_failures());
-        self.apply_change(change)?;
-        self.settle(change)?;
-        earlier.map_or(Ok(()), |earlier| self.report_new_failures(&earlier))
+        let mut plan = self.check_whole(change)?;
+        // The plan of a long action contacts hosts and devices.
+        if plan.is_none() && self.is_watched(change) && !change.is_long() {
+            plan = self.plan_quietly(change).0.ok();
+        }
+        self.apply_as_planned(change, plan.as_ref())
+    }
+
+    /// Like [`Self::apply_and_settle`], for a change that has just been checked. `plan` is the result
+    /// of [`Self::confirm_plan`].
+    pub fn apply_as_planned(&mut self, change: &Change, plan: Option<&Plan>) -> Result {
+        if !self.is_watched(change) {
+            return self.apply_checked(change);
+        }
+        let expectation = self.expectation(plan);
+        self.apply_checked(change)?;
+        let obstacle = self.await_idle()?;
+        self.check_outcome(&expectation, obstacle)
+    }
+
+    fn is_watched(&self, change: &Change) -> bool {
+        self.is_live() && change.actions.iter().any(Action::can_cause_transition)
     }
 
     /// Checks a change, and runs `work` with the change's force. Masks the change's secrets in the

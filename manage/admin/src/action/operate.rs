@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use action::{Action, ClusterImport, ImportFile, ResourceCleanup, ResourceMove, ResourceRefresh};
 use pcs::remote;
+use status::rights::Right;
 
 use super::perform::{Done, Modifiers};
 use crate::booth::TicketRequest;
@@ -35,10 +36,27 @@ pub(super) fn import_request(import: &ClusterImport, force: bool) -> Result<Impo
     Ok(ImportRequest { input, apply: true, force, password })
 }
 
+/// Returns the permission that the node daemon requires for the request of an action.
+fn needed_right(action: &Action) -> Option<Right> {
+    match action {
+        Action::ResourceCleanup(_) | Action::ResourceRefresh(_) => Some(Right::Status),
+        Action::NodeFence(_)
+        | Action::NodeConfirmOff(_)
+        | Action::QuorumUnblock(_)
+        | Action::QuorumRecover(_)
+        | Action::ExpectedVotes(_)
+        | Action::FenceHistoryCleanup(_) => Some(Right::Manage),
+        _ => None,
+    }
+}
+
 impl Session {
     /// Performs an action of the class `Operation`, or simulates it in a dry run.
     pub(super) fn operate(&mut self, action: &Action, modifiers: &Modifiers) -> Result<Done> {
         let (force, timeout) = (modifiers.force, modifiers.step_timeout());
+        if let Some(right) = needed_right(action) {
+            self.check_planned_right(right)?;
+        }
         match action {
             Action::NodeFence(fence) => {
                 self.fence(

@@ -20,6 +20,8 @@ pub(super) struct Planner {
     pub(super) private: PrivateParameters,
     pub(super) commands: Vec<String>,
     pub(super) effects: Vec<String>,
+    /// The number of actions that have been planned without an error.
+    pub(super) accepted: usize,
     hosts: PlannedHosts,
     /// The dry run for the actions after the setup of a cluster. Its CIB is empty at first. It
     /// only validates the actions, because no cluster exists whose reaction could be simulated.
@@ -50,6 +52,7 @@ impl Planner {
                 None => self.each_part(session, action, Self::add),
             };
             result.map_err(|error| error.at_fields_of(action))?;
+            self.accepted += 1;
         }
         self.warn_of_devices(session, before.as_ref());
         match before {

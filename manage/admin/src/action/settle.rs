@@ -3,10 +3,11 @@
 use std::time::{Duration, Instant};
 
 use client::live::LiveError;
-use status::live::LiveInfo;
+use status::live::{LiveInfo, Wait};
 use status::problem::ProblemKind;
 
 use crate::progress::PendingActions;
+use crate::wait::time_to_retry;
 use crate::{Error, Progress, Result, Session};
 
 /// The longest time to wait for the cluster's actions.
@@ -21,6 +22,9 @@ const OBSTACLE_GRACE: Duration = Duration::from_secs(2);
 /// The time allowed for electing a DC, for example after the change has stopped the former one.
 const ELECTION_GRACE: Duration = Duration::from_secs(15);
 
+/// The time for which a change waits for further attempts of a fencing that has failed.
+const RETRY_GRACE: Duration = Duration::from_secs(20);
+
 /// The conditions that do not end without a person.
 const OBSTACLES: [ProblemKind; 6] = [
     ProblemKind::NoQuorum,
@@ -32,27 +36,40 @@ const OBSTACLES: [ProblemKind; 6] = [
 ];
 
 /// Returns the reason why the cluster cannot act, and the time for which it may still pass.
-fn obstacle(info: &LiveInfo) -> Option<(String, Duration)> {
-    match info.all_waits().into_iter().find(|wait| OBSTACLES.contains(&wait.problem.kind)) {
-        Some(wait) => Some((wait.problem.message.into(), OBSTACLE_GRACE)),
-        None if info.dc.is_none() => Some(("it has no DC".to_owned(), ELECTION_GRACE)),
-        None => None,
-    }
+fn obstacle(info: &LiveInfo, is_idle: bool) -> Option<(String, Duration)> {
+    // A failed fencing may succeed in the attempt that is running, or in the next one.
+    let is_retried = |wait: &Wait| {
+        (wait.problem.kind == ProblemKind::FencingBlocked && !is_idle && info.hold.is_none())
+            || time_to_retry(wait).is_some_and(|time| time < RETRY_GRACE)
+    };
+    let waits = info.all_waits().into_iter().filter(|wait| OBSTACLES.contains(&wait.problem.kind));
+    let with_grace = |wait: Wait| -> (String, Duration) {
+        let grace = if is_retried(&wait) { RETRY_GRACE } else { OBSTACLE_GRACE };
+        (wait.problem.message.into(), grace)
+    };
+    let no_dc = || info.dc.is_none().then(|| ("it has no DC".to_owned(), ELECTION_GRACE));
+    waits.map(with_grace).min_by_key(|(_, grace)| *grace).or_else(no_dc)
 }
 
 impl Session {
-    /// Waits until the cluster is idle, has stopped on this node, or cannot act.
-    pub(super) fn await_idle(&mut self) -> Result {
+    /// Waits until the cluster is idle, has stopped on this node, or cannot act. In the last case,
+    /// returns the obstacle.
+    pub(super) fn await_idle(&mut self) -> Result<Option<String>> {
         // The change may have stopped or replaced the daemon behind the connection.
         self.disconnect();
         self.invalidate_cache();
         match self.poll_until_idle() {
-            Err(error) if error.exit_code() == model::ExitCode::Disconnect => Ok(()),
+            Err(error) if error.exit_code() == model::ExitCode::Disconnect => Ok(None),
             result => result,
         }
     }
 
-    fn poll_until_idle(&mut self) -> Result {
+    pub(super) fn warn_of_obstacle(&self, obstacle: &str) {
+        let text = format!("Warning: The cluster cannot act on everything yet: {obstacle}");
+        self.warn(Progress::Action(text));
+    }
+
+    fn poll_until_idle(&mut self) -> Result<Option<String>> {
         let begin = Instant::now();
         let (mut blocked_since, mut reported) = (None, None);
         while begin.elapsed() < SETTLE_TIMEOUT {
@@ -66,15 +83,12 @@ impl Session {
                 }
                 Err(error) => return Err(error.into()),
             };
-            match obstacle(&cluster.info_with_obstacles()?) {
-                None if is_idle => return Ok(()),
+            match obstacle(&cluster.info_with_obstacles()?, is_idle) {
+                None if is_idle => return Ok(None),
                 None => blocked_since = None,
                 Some((reason, grace)) => {
                     if blocked_since.get_or_insert_with(Instant::now).elapsed() >= grace {
-                        let text =
-                            format!("Warning: The cluster cannot act on everything yet: {reason}");
-                        self.warn(Progress::Action(text));
-                        return Ok(());
+                        return Ok(Some(reason));
                     }
                     if is_idle {
                         cluster.pause(INTERVAL / 4);

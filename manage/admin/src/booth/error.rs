@@ -67,6 +67,8 @@ pub enum BoothError {
          keeps it here; run 'pcs booth ticket revoke {ticket}' first"
     )]
     TicketHeld { ticket: String },
+    #[error("ticket '{ticket}' is granted to site {site}; revoke it there first")]
+    GrantedElsewhere { ticket: String, site: String },
     /// The change of a ticket has reached only the nodes of a partition without quorum.
     #[error("{0}")]
     PartialChange(String),

@@ -7,16 +7,17 @@ use std::time::Duration;
 use cib::Element;
 use client::cib_source::Cluster as _;
 use model::Paths;
-use model::ticket::{STANDBY, TicketEdit, VALID_UNTIL};
+use model::ticket::{EXPIRES, STANDBY, TicketEdit, VALID_UNTIL};
 use pcs::message::BoothMessage;
 use status::problem::Problem;
 use status::tickets::dependents::constraints;
 use status::tickets::{Ticket, site_id};
 
-use super::members::members;
+use super::members::{Member, Role, members};
 use super::mode::{Doubt, Mode};
 use super::program::{program, run};
 use super::{BoothError, DAEMON_ATTRIBUTE, Instance, TicketModes};
+use crate::hosts::resolve_host;
 use crate::{DEFAULT_WAIT_TIMEOUT, Error, Result, Session};
 
 /// The timeout of a grant or a revocation. booth's client waits some seconds for the result, and
@@ -30,15 +31,35 @@ pub enum TicketRequest {
     Revoke,
 }
 
-/// Fails for an address that is not among the sites. Only booth can tell what a host name means.
-fn check_site(config: &pcs::booth::Config, site: &str) -> Result<(), BoothError> {
-    let address = |text: &str| text.parse::<IpAddr>().ok();
-    let sites: Option<Vec<IpAddr>> = config.values("site").map(address).collect();
-    if sites.zip(address(site)).is_none_or(|(sites, site)| sites.contains(&site)) {
-        return Ok(());
+/// Returns the member that `site` stands for, or `None` if that is unknown because the name of a
+/// site cannot be resolved. `ip` is the address of `site`, if it has one.
+fn find_site<'a>(
+    members: &'a [Member],
+    site: &str,
+    ip: Option<IpAddr>,
+) -> Result<Option<&'a Member>, BoothError> {
+    let sites = || members.iter().filter(|one| one.role == Role::Site);
+    let found = sites().find(|one| one.name == site || (ip.is_some() && one.ip == ip));
+    if found.is_some() || (ip.is_some() && sites().any(|one| one.ip.is_none())) {
+        return Ok(found);
     }
-    let known = config.values("site").map(str::to_owned).collect();
+    let known = sites().map(|one| one.name.clone()).collect();
     Err(BoothError::UnknownSite { site: site.to_owned(), known })
+}
+
+/// Fails if a site other than `target` holds the ticket, because booth then refuses a grant.
+fn check_holder(state: &Element, members: &[Member], target: &Member) -> Result<(), BoothError> {
+    let number = |name| state.get(name).and_then(|text| text.parse::<i64>().ok());
+    let is_valid = number(EXPIRES).is_some_and(|at| at > status::clock::scheduler().0.secs());
+    let is_owner =
+        |one: &&Member| one.ip.is_some_and(|ip| Some(i64::from(site_id(ip))) == number("owner"));
+    match members.iter().find(is_owner).filter(|one| is_valid && one.name != target.name) {
+        Some(holder) => Err(BoothError::GrantedElsewhere {
+            ticket: state.id().unwrap_or_default().to_owned(),
+            site: holder.name.clone(),
+        }),
+        None => Ok(()),
+    }
 }
 
 impl Session {
@@ -96,9 +117,17 @@ impl Session {
         }
         let own = pcs::booth::address(&self.configuration()?, &instance.resource_parameter());
         let site = site.or(own.as_deref()).ok_or(BoothError::NoLocalSite)?;
-        check_site(config, site)?;
+        let (members, ip) = (members(config), site.parse().ok().or_else(|| resolve_host(site)));
+        let target = find_site(&members, site, ip)?;
         let is_granted = request == TicketRequest::Grant;
-        if is_granted && own.as_deref() != Some(site) {
+        let cib = self.cib()?;
+        let state = cib::tickets::states(&cib).find(|state| state.id() == Some(ticket));
+        if let (true, Some(state), Some(target)) = (is_granted, state, target) {
+            check_holder(state, &members, target)?;
+        }
+        let own_ip = own.as_deref().and_then(|address| address.parse().ok());
+        let is_own = own.as_deref() == Some(site) || (ip.is_some() && ip == own_ip);
+        if is_granted && !is_own {
             return Ok(());
         }
         self.edit_ticket(&TicketEdit::setting(
@@ -258,16 +287,35 @@ mod tests {
         assert!(problems[0].message.contains("byte-order mark"), "{problems:?}");
     }
 
+    fn sites(ips: [Option<&str>; 2]) -> Vec<Member> {
+        let site = |(name, ip): (&str, Option<&str>)| Member {
+            role: Role::Site,
+            name: name.to_owned(),
+            ip: ip.map(|ip| ip.parse().unwrap()),
+        };
+        ["east", "west"].into_iter().zip(ips).map(site).collect()
+    }
+
     #[test]
-    fn a_plan_refuses_an_address_that_is_not_a_site() {
-        let check =
-            |config, site| check_site(&pcs::booth::Config::parse(config).unwrap(), site).is_ok();
-        let (addresses, names) =
-            ("site = 10.0.0.1\nsite = fd00::1\n", "site = east\nsite = west\n");
-        assert!(
-            check(addresses, "fd00:0::1") && check(addresses, "east") && check(names, "10.0.0.2")
-        );
-        assert!(!check(addresses, "10.0.0.2"));
+    fn a_plan_refuses_a_host_that_is_not_a_site() {
+        let check = |all: &[Member], site, ip: Option<&str>| {
+            find_site(all, site, ip.map(|ip| ip.parse().unwrap())).is_ok()
+        };
+        let resolved = sites([Some("10.0.0.1"), Some("fd00::1")]);
+        assert!(check(&resolved, "alias", Some("fd00:0::1")) && check(&resolved, "east", None));
+        assert!(!check(&resolved, "ser2", Some("10.0.0.2")) && !check(&resolved, "north", None));
+        assert!(check(&sites([Some("10.0.0.1"), None]), "10.0.0.2", Some("10.0.0.2")));
+    }
+
+    #[test]
+    fn a_plan_refuses_to_grant_a_ticket_that_another_site_holds() {
+        let all = sites([Some("10.9.0.1"), Some("10.9.0.2")]);
+        let may_grant = |expires: i64, target: usize| {
+            let state = Element::new("ticket_state").with("id", "T").with("owner", "909063265");
+            check_holder(&state.with(EXPIRES, expires.to_string()), &all, &all[target]).is_ok()
+        };
+        assert!(!may_grant(i64::MAX, 1));
+        assert!(may_grant(i64::MAX, 0) && may_grant(5, 1));
     }
 
     #[test]

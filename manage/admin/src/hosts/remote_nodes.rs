@@ -59,6 +59,13 @@ impl Session {
         &Modifiers { force, offline, wait }: &Modifiers,
         remove: impl Fn(&mut pcs::Environment<'_>) -> pcs::Outcome,
     ) -> Result {
+        if self.is_live() && force {
+            let nodes = matching(&self.configuration()?);
+            self.warn_of_maintenance(&nodes)?;
+        } else if self.is_live() && self.is_dry_run() {
+            let nodes = matching(&self.configuration()?);
+            self.check_remote_removal(&nodes)?;
+        }
         if !self.is_live() || self.is_dry_run() {
             self.change(remove)?;
             return wait.map_or(Ok(()), |timeout| self.wait(timeout));
@@ -105,6 +112,25 @@ impl Session {
             hosts.retain(|host| !connected.contains(&host.name));
         }
         if hosts.is_empty() { Ok(()) } else { self.stop_remote_hosts(&hosts) }
+    }
+
+    /// Warns that the removal of the remote nodes `names` ends their maintenance mode.
+    fn warn_of_maintenance(&mut self, names: &[String]) -> Result {
+        let status = self.state(&StatusRequest::default())?.snapshot.status;
+        let nodes = status.nodes.iter().filter(|node| names.contains(&node.name));
+        // Nothing is stopped while the whole cluster is in maintenance mode.
+        for node in nodes.filter(|node| node.maintenance && !status.maintenance) {
+            let resources = unmanaged_on(&status.resources, &node.name);
+            if !resources.is_empty() {
+                self.warn(Progress::Action(format!(
+                    "Warning: the maintenance mode of '{}' ends with its removal, so the cluster \
+                     stops {} there",
+                    node.name,
+                    pcs::text::quoted(&resources)
+                )));
+            }
+        }
+        Ok(())
     }
 
     /// Warns of each of the removed remote nodes `names` that may still run resources. Returns those

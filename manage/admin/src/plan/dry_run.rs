@@ -14,7 +14,7 @@ use status::problem::{Problem, ProblemKind, Subject};
 use super::fencing::{self, DeviceAccess};
 use super::remote_nodes::BAN_PREFIX;
 use super::requested_fencing::RequestedFencing;
-use super::{HostStep, agents, leaving, simulate_lost};
+use super::{HostStep, agents, durations, leaving, simulate_lost};
 use crate::{ConfigVersion, Error, Result};
 
 /// The stack size of the thread that runs the scheduler on the unchanged CIB. It equals that of a
@@ -30,8 +30,8 @@ const STACK_BYTES: usize = 8 << 20;
 pub struct DryRun {
     /// The working copy of the CIB, or `None` before the first read.
     cib: Option<Element>,
-    /// The version of the CIB that was copied.
-    base_version: Option<ConfigVersion>,
+    /// The CIB that was copied.
+    base: Option<Element>,
     /// The CIB before the first change of the current step.
     step_start: Option<Element>,
     /// The CIB before the first step.
@@ -51,12 +51,25 @@ pub struct DryRun {
     fencing: Option<RequestedFencing>,
     devices: DeviceAccess,
     has_request: bool,
+    /// `true` if the cluster would probe resources again, which is work even without a consequence.
+    has_probes: bool,
+    /// `true` if the result is shown as the plan of a user's request, so that access lists apply.
+    is_of_request: bool,
 }
 
 impl DryRun {
     /// Begins a dry run on the given CIB, instead of on one read from the cluster or a file.
     pub fn on(cib: Element) -> Self {
-        Self { base_version: Some(ConfigVersion::of(&cib)), cib: Some(cib), ..Self::default() }
+        Self { base: Some(cib.clone()), cib: Some(cib), ..Self::default() }
+    }
+
+    /// Begins the plan of a user's request. It fails where access lists would refuse the request.
+    pub fn of_request() -> Self {
+        Self { is_of_request: true, ..Self::default() }
+    }
+
+    pub(super) fn is_of_request(&self) -> bool {
+        self.is_of_request
     }
 
     /// Returns the copy of the CIB with all changes so far, or `None` before the first read.
@@ -66,12 +79,26 @@ impl DryRun {
 
     pub(crate) fn start_from(&mut self, cib: Element, devices: DeviceAccess) {
         self.devices = devices;
-        self.base_version = Some(ConfigVersion::of(&cib));
+        self.base = Some(cib.clone());
         self.cib = Some(cib);
     }
 
     pub(super) fn base_version(&self) -> Option<ConfigVersion> {
-        self.base_version
+        self.base.as_ref().map(ConfigVersion::of)
+    }
+
+    pub(super) fn base(&self) -> Option<&Element> {
+        self.base.as_ref()
+    }
+
+    /// Notes that the cluster would probe resources again in the current step.
+    pub(crate) fn expect_probes(&mut self) {
+        self.has_probes = true;
+        self.step_start = self.step_start.take().or_else(|| self.cib.clone());
+    }
+
+    pub(super) fn has_probes(&self) -> bool {
+        self.has_probes
     }
 
     /// Records a change of the configuration or of the status section.
@@ -169,6 +196,9 @@ impl DryRun {
         let target = name.as_deref();
         let step_to = |after: &Element| {
             let mut step = compare(&before, after, teardown);
+            if let DeviceAccess::Cluster(host) = &self.devices {
+                durations::complete(&mut step, after, host);
+            }
             // The loss of a remote node is simulated by a failure of its connection.
             target.into_iter().for_each(|node| step.omit_failures_of(node));
             step

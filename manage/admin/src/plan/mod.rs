@@ -2,6 +2,7 @@
 
 mod agents;
 mod dry_run;
+mod durations;
 mod fencing;
 mod host_step;
 mod leaving;
@@ -9,12 +10,13 @@ mod nodes;
 mod outcome;
 mod remote_nodes;
 mod requested_fencing;
+mod rights;
 pub mod text;
 
 use std::fmt;
 
 use cib::Element;
-use pcs::plan::Stage;
+use pcs::plan::{Consequence, Stage};
 use schemars::JsonSchema;
 use serde::Serialize;
 use status::problem::Problem;
@@ -36,6 +38,9 @@ pub struct Plan {
     /// The version of the configuration that the plan is based on, for [`Session::require_version`].
     /// `None` if the operation does not read the CIB.
     pub version: Option<ConfigVersion>,
+    /// A digest of the actions of all steps. It changes if the same request would start, stop, move,
+    /// promote or fence something else, for example because a node was lost.
+    pub fingerprint: String,
     /// The predicted steps. A new step begins each time the operation has waited for the cluster.
     pub steps: Vec<Stage>,
     /// The steps on hosts, such as writing corosync.conf.
@@ -45,6 +50,33 @@ pub struct Plan {
     /// The problems that would prevent a fencing, quorum, a start or a shutdown, and those that
     /// the change would create. Their messages also appear in the warnings of the steps.
     pub problems: Vec<Problem>,
+}
+
+/// The number of bytes of a fingerprint. It guards against accidents, not against forgery.
+const FINGERPRINT_BYTES: usize = 6;
+
+/// Returns a digest of the actions that the steps cause. Reasons and durations are left out, because
+/// they change without any effect on the resources.
+fn fingerprint(steps: &[Stage]) -> String {
+    let of_step = |step: &Stage| {
+        let line = |one: &Consequence| {
+            format!("{} {} ({}) {}\n", one.verb, one.subject, one.details, one.blocked)
+        };
+        let mut lines: Vec<String> = step.actions.iter().map(line).collect();
+        lines.sort_unstable();
+        lines.concat()
+    };
+    let texts: Vec<String> = steps.iter().map(of_step).filter(|text| !text.is_empty()).collect();
+    let digest = ring::digest::digest(&ring::digest::SHA256, texts.join("\n").as_bytes());
+    let bytes = digest.as_ref().iter().take(FINGERPRINT_BYTES);
+    bytes.map(|byte| format!("{byte:02x}")).collect::<Vec<_>>().concat()
+}
+
+impl Plan {
+    /// Fails with [`Error::PlanChanged`] unless this plan has the fingerprint of one that was shown.
+    pub fn check_fingerprint(&self, shown: &str) -> Result {
+        if self.fingerprint == shown { Ok(()) } else { Err(Error::PlanChanged) }
+    }
 }
 
 impl fmt::Display for Plan {
@@ -63,18 +95,19 @@ impl DryRun {
     /// # Errors
     /// Returns [`Error::NothingToPlan`] if the operation was read-only.
     pub fn into_plan(self, teardown: Teardown) -> Result<Plan> {
-        let version = self.base_version();
+        let (version, has_probes) = (self.base_version(), self.has_probes());
         let (steps, hosts, problems) = self.finish(teardown)?;
         let is_empty = |step: &Stage| step.configuration.is_empty() && step.is_quiet();
-        let nothing_to_do = hosts.is_empty() && steps.iter().all(is_empty);
-        Ok(Plan { nothing_to_do, version, steps, hosts, problems })
+        let nothing_to_do = !has_probes && hosts.is_empty() && steps.iter().all(is_empty);
+        let fingerprint = fingerprint(&steps);
+        Ok(Plan { nothing_to_do, version, fingerprint, steps, hosts, problems })
     }
 }
 
 impl Session {
     /// Runs an operation as a dry run, and returns what it would do. Nothing is changed.
     pub fn plan<T>(&mut self, operation: impl FnOnce(&mut Self) -> Result<T>) -> Result<Plan> {
-        let outer = self.replace_dry_run(Some(DryRun::default()));
+        let outer = self.replace_dry_run(Some(DryRun::of_request()));
         let result = operation(self);
         let dry_run = self.replace_dry_run(outer);
         result?;

@@ -1,6 +1,7 @@
 //! Forgets the failures or the whole operation history of resources.
 
 use model::ExitCode;
+use pcs::history::{self, Forgotten};
 use wire::tools::action::{Kind, Target};
 
 use super::ResourceError;
@@ -31,8 +32,20 @@ impl Session {
             }
         }
         if self.is_dry_run() {
-            return self
-                .simulate_event(|cib| pcs::history::forget(cib, resource, node, !request.refresh));
+            let mut result = Forgotten::default();
+            self.simulate_event(|cib| {
+                result = history::forget(cib, resource, node, !request.refresh)
+            })?;
+            if let Some(dry_run) = self.dry_run().filter(|_| result.has_probes) {
+                dry_run.expect_probes();
+                for (id, node) in result.unknown {
+                    dry_run.warn(format!(
+                        "the last operation of {id} on {node} has failed; this plan assumes that \
+                         the new probe finds it stopped there"
+                    ));
+                }
+            }
+            return Ok(());
         }
         let target = Target {
             resource: resource.unwrap_or_default().to_owned(),

@@ -18,6 +18,11 @@ use crate::reply::Reply;
 pub(super) const PARAMETERS: &[Parameter] = &[
     Parameter::new("plan", Kind::Flag, "Returns the plan, and changes nothing."),
     Parameter::new("wait", Kind::Flag, "Returns a task that ends when the cluster has acted."),
+    Parameter::new(
+        "fingerprint",
+        Kind::Name,
+        "Changes nothing unless a new plan has this `fingerprint` of an earlier one.",
+    ),
 ];
 
 /// The response to a change.
@@ -83,6 +88,8 @@ fn run(context: &mut Context, change: &Change) -> Result<Reply> {
     context.session.require_version(required_version(context.request.if_match.as_deref())?);
     context.session.check_required_version()?;
     let (title, waits) = (change.title(), query.flag("wait"));
+    let confirm = |shown: String| context.session.confirm_plan(change, &shown);
+    let confirmed = query.name("fingerprint").map(confirm).transpose()?;
     if query.flag("plan") {
         let plan = context.session.plan_change(change)?;
         let (version, warnings) = (plan.plan.version, context.take_messages());
@@ -91,7 +98,11 @@ fn run(context: &mut Context, change: &Change) -> Result<Reply> {
     }
     if waits || change.is_long() {
         context.run_task(title, format!("{API_PREFIX}/status"), |session| {
-            Ok(if waits { session.apply_and_settle(change) } else { session.apply_change(change) }?)
+            Ok(match &confirmed {
+                _ if !waits => session.apply_change(change),
+                Some(plan) => session.apply_as_planned(change, Some(plan)),
+                None => session.apply_and_settle(change),
+            }?)
         });
         return Ok(Reply::Task);
     }

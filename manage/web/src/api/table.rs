@@ -17,7 +17,7 @@ use status::fencings::Fencing;
 use super::changes::{self, ChangeResponse, Configuration};
 use super::endpoint::{Body, Endpoint};
 use super::reads::{self, AgentList, Health, NodeList, ProblemList};
-use crate::protocol::Task;
+use crate::protocol::{Task, TaskList};
 
 /// Prepends `API_PREFIX` to a path.
 macro_rules! v1 {
@@ -93,6 +93,9 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
         .change::<Change>("POST")
         .summary("Plans or applies a list of actions.")
         .query(changes::PARAMETERS),
+    Endpoint::of_pcsd(v1!("tasks"), "listTasks", "application/json")
+        .summary("Lists the running and the recently finished tasks of your account on this host.")
+        .response(Body::Json(SchemaGenerator::subschema_for::<TaskList>)),
     Endpoint::get::<Task>(v1!("tasks/{id}"), "getTask", changes::task)
         .summary("Returns the progress or the result of a change that has returned 202."),
     Endpoint::of_pcsd(v1!("events"), "streamEvents", "text/event-stream").summary(

@@ -138,6 +138,26 @@ fn a_change_needs_the_version_of_its_plan() {
 }
 
 #[test]
+fn a_change_needs_the_actions_of_its_plan() {
+    let api = Api::new();
+    let disable = r#"{"actions": [{"action": "resource.disable", "resource": "db"}]}"#;
+    let enable = disable.replace("disable", "enable");
+    api.send("POST", "changes", None, r#"{"actions": [{"action": "cluster.properties", "properties": {"stonith-enabled": "false", "no-quorum-policy": "ignore"}}], "force": true}"#);
+    api.send("POST", "changes", None, disable);
+    let plan = api.send("POST", "changes?plan=true", None, &enable);
+    assert_eq!(plan.body["steps"][0]["actions"][0]["verb"], "Start", "{plan:?}");
+    let path = format!("changes?fingerprint={}", plan.body["fingerprint"].as_str().unwrap());
+    let (online, file) = (api.cib(), api.0.path().join("cib.xml"));
+    let offline = online.replace(r#"crmd="online""#, r#"crmd="offline""#);
+    std::fs::write(&file, &offline).unwrap();
+    let refused = api.send("POST", &path, plan.etag.as_deref(), &enable);
+    assert_eq!((refused.status, &refused.body["kind"]), (412, &json!("plan_changed")));
+    assert_eq!(api.cib(), offline);
+    std::fs::write(&file, online).unwrap();
+    assert_eq!(api.send("POST", &path, plan.etag.as_deref(), &enable).status, 200);
+}
+
+#[test]
 fn an_export_can_be_put_back_without_losing_its_secrets() {
     let api = Api::new();
     let export = api.get("configuration");

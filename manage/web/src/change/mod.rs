@@ -32,6 +32,9 @@ pub(crate) struct Proposal {
     change: Change,
     /// The version of the configuration on which the plan is based.
     version: Option<String>,
+    /// The fingerprint of the plan's actions.
+    #[serde(default)]
+    fingerprint: String,
     /// The page to return to if the user cancels.
     back: String,
     /// The page that shows the result.
@@ -64,7 +67,7 @@ impl maud::Render for Preview {
 
 impl Proposal {
     pub(crate) fn new(change: Change, back: String, next: String) -> Self {
-        Self { change, version: None, back, next, drafted: None }
+        Self { change, version: None, fingerprint: String::new(), back, next, drafted: None }
     }
 
     fn of_draft(draft: Draft, edit: Option<Change>, next: String) -> Self {
@@ -101,6 +104,7 @@ impl Proposal {
         check_rights(context, &self.change)?;
         let plan = context.session.plan_change(&self.change)?;
         self.version = plan.plan.version.map(|version| version.to_string());
+        self.fingerprint.clone_from(&plan.plan.fingerprint);
         Ok(Preview { plan, warnings: context.take_messages(), sealed: context.seal(self)? })
     }
 
@@ -152,7 +156,8 @@ fn plan_action(context: &mut Context) -> Result<Reply> {
     }
 }
 
-/// Starts a planned change as a task. If the configuration has changed, shows a new plan instead.
+/// Starts a planned change as a task. If the configuration or the plan has changed, shows a new plan
+/// instead.
 fn apply(context: &mut Context) -> Result<Reply> {
     let proposal: Proposal = context.unseal("proposal")?;
     check_rights(context, &proposal.change)?;
@@ -165,19 +170,22 @@ fn apply(context: &mut Context) -> Result<Reply> {
     }
     let version = proposal.version.as_deref().and_then(|text| text.parse::<ConfigVersion>().ok());
     context.session.require_version(version);
-    match context.session.check_required_version() {
-        Err(admin::Error::VersionMismatch { .. }) => {
-            context.session.require_version(None);
-            return Ok(proposal.show_with(context, Some(plan_view::Notice::Outdated))?.into());
+    let confirmed = context.session.confirm_plan(&proposal.change, &proposal.fingerprint);
+    let notice = match confirmed {
+        Err(admin::Error::VersionMismatch { .. }) => plan_view::Notice::Outdated,
+        Err(admin::Error::PlanChanged) => plan_view::Notice::OtherActions,
+        // Any other refusal becomes the result of the task.
+        confirmed => {
+            let Proposal { change, next, drafted, .. } = proposal;
+            let applied = drafted.and_then(|_| draft::Applied::watch(context));
+            context.run_task(change.title(), next, |session| {
+                let result = session.apply_as_planned(&change, Some(&confirmed?));
+                applied.into_iter().for_each(|draft| draft.end(session, result.is_ok()));
+                Ok(result?)
+            });
+            return Ok(Reply::Task);
         }
-        result => result?,
-    }
-    let Proposal { change, next, drafted, .. } = proposal;
-    let applied = drafted.and_then(|_| draft::Applied::watch(context));
-    context.run_task(change.title(), next, |session| {
-        let result = session.apply_and_settle(&change);
-        applied.into_iter().for_each(|draft| draft.end(session, result.is_ok()));
-        Ok(result?)
-    });
-    Ok(Reply::Task)
+    };
+    context.session.require_version(None);
+    Ok(proposal.show_with(context, Some(notice))?.into())
 }

@@ -20,6 +20,8 @@ const UNFOLDED_MAX: usize = 12;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Notice {
     Outdated,
+    /// The same change would now cause other actions.
+    OtherActions,
     WrongName,
 }
 
@@ -42,10 +44,17 @@ pub(super) struct PlanView<'a> {
 impl PlanView<'_> {
     pub(super) fn render(&self, context: &Context) -> Page {
         let is_empty = is_empty(self.plan);
+        let changed = match self.notice {
+            Some(Notice::Outdated) => Some("The configuration has changed in the meantime."),
+            Some(Notice::OtherActions) => {
+                Some("The state of the cluster has changed in the meantime.")
+            }
+            Some(Notice::WrongName) | None => None,
+        };
         let content = html! {
-            @if self.notice == Some(Notice::Outdated) {
+            @if let Some(changed) = changed {
                 p.notice.warning role="alert" {
-                    strong { "The configuration has changed in the meantime." } " Nothing was applied. This is the new plan."
+                    strong { (changed) } " Nothing was applied. This is the new plan."
                 }
             }
             @if self.includes_draft { p.notice.warning { "This plan includes all changes of your draft." } }
