@@ -188,11 +188,12 @@ fn commands_that_also_show_values_give_their_plan_as_json() {
 #[test]
 fn a_plan_names_the_problems_that_it_creates() {
     let home = running();
-    home.assert_silent(&[
-        "constraint location IP avoids ser2",
-        "resource create ip2 ocf:heartbeat:IPaddr2 ip=10.0.0.2 --group g --disabled",
-        "resource create fs ocf:heartbeat:Filesystem device=/dev/a directory=/a fstype=ext4 --disabled",
-    ]);
+    home.pcs("constraint location IP avoids ser2");
+    home.pcs("resource create ip2 ocf:heartbeat:IPaddr2 ip=10.0.0.2 --group g --disabled --force");
+    home.pcs(
+        "resource create fs ocf:heartbeat:Filesystem device=/dev/a directory=/a fstype=ext4 \
+         --disabled --force",
+    );
     for (command, problem) in [
         ("node standby ser1", "IP is to be stopped on ser1: it may only run on ser1"),
         ("resource clone g", "ip2 is cloned, so several nodes announce the same address"),

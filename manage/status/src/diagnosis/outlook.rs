@@ -55,12 +55,13 @@ pub fn created_problems(
 }
 
 fn is_new(problem: &Problem, present: &[Problem]) -> bool {
-    let as_severe = || present.iter().filter(|old| old.severity >= problem.severity);
     if !is_outage(problem) {
-        return !as_severe().any(|old| old.kind == problem.kind && old.subject == problem.subject);
+        return !present
+            .iter()
+            .any(|old| old.kind == problem.kind && old.subject == problem.subject);
     }
     // An outage is new if it takes one more service down, whatever keeps the others down.
-    let outages = as_severe().filter(|old| is_outage(old));
+    let outages = present.iter().filter(|old| is_outage(old) && old.severity >= problem.severity);
     let down: BTreeSet<&str> =
         outages.flat_map(|old| old.message.names(ObjectKind::Resource)).collect();
     problem.message.names(ObjectKind::Resource).any(|id| !down.contains(id))
