@@ -13,6 +13,7 @@ mod screenshots;
 mod security;
 mod setup;
 mod shop;
+mod undo;
 mod usability;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -52,6 +53,8 @@ pub(crate) const TESTS: &[Scenario] = &[
                 changes::put_a_node_in_standby,
                 changes::create_an_address_and_a_service,
                 diagnosis::find_out_why_a_resource_moved,
+                undo::undo_a_finished_change,
+                undo::undo_in_the_history,
             ],
         )
     })

@@ -13,6 +13,7 @@ const UNFOLDED_MAX: usize = 8;
 const LATEST: usize = 5;
 
 pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let undo = super::undo::of_task(context);
     let missing =
         || Failure::not_found("This task is no longer known. The history shows what it changed.");
     let task = context.request.task.as_ref().ok_or_else(missing)?;
@@ -42,7 +43,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             a #close .button.primary[!is_running] href=(task.next) data-close=(if task.error.is_some() { "always" } else { "" }) {
                 @if is_running { "Continue in the background" } @else { "Close" }
             }
-            @if is_running { noscript { a href=(context.request.target) { "Reload" } } }
+            @if is_running { noscript { a href=(context.request.target) { "Reload" } } } @else { (undo) }
         }
     };
     Ok(Page::new(None, &task.title, content)
