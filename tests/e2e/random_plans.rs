@@ -1,4 +1,5 @@
 //! Performs random actions on a settled cluster, and compares each plan with the agents' journal.
+//! Each change of the configuration is also undone.
 //!
 //! `SYSTOLE_ACTIONS` sets the number of actions, and `SYSTOLE_ACTION_SEED` the seed.
 
@@ -164,6 +165,27 @@ fn apply_and_compare(world: &World, command: &str, plan: &Value) -> TestResult<u
     Ok(actual.len())
 }
 
+fn configuration(world: &World) -> TestResult<String> {
+    Ok(world.run_ok(0, "cibadmin -Q --scope configuration")?.stdout)
+}
+
+/// If `command` has changed the configuration `before`, undoes it, and then undoes the undo.
+fn undo_and_redo(world: &World, command: &str, before: &str) -> TestResult {
+    let after = configuration(world)?;
+    if after == before {
+        return Ok(());
+    }
+    for expected in [before, after.as_str()] {
+        let plan = world.json(0, "pcs config undo --plan")?;
+        apply_and_compare(world, "pcs config undo", &plan)?;
+        let actual = configuration(world)?;
+        ensure(actual == expected, || {
+            format!("an undo after `{command}` gives\n{actual}\nand not\n{expected}")
+        })?;
+    }
+    Ok(())
+}
+
 fn random_actions(world: &mut World) -> TestResult {
     world.journal.install_promotable()?;
     for command in SETUP {
@@ -176,8 +198,9 @@ fn random_actions(world: &mut World) -> TestResult {
     for number in 1..=count() {
         let (command, plan) = plan_one(world, &mut random)?;
         let at_action = |TestError(text)| format!("seed {seed}, action {number}: {text}");
+        let before = configuration(world)?;
         calls += apply_and_compare(world, &command, &plan).map_err(at_action)?;
-        // Further checks of each action belong here, where the cluster has settled.
+        undo_and_redo(world, &command, &before).map_err(at_action)?;
     }
     ensure(calls > 0, || "no action has called an agent".to_owned())
 }

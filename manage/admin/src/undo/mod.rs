@@ -128,9 +128,6 @@ impl Session {
         if let Some(part) = past.steps.iter().find_map(|(old, new)| undo::external(old, new)) {
             return Err(UndoError::External { change, part }.into());
         }
-        if !past.has_effect() {
-            return Err(UndoError::NoEffect { change }.into());
-        }
         let reverse = |now: &Element| {
             past.reversed_in(now).map_err(|conflict| {
                 let later =
@@ -139,8 +136,11 @@ impl Session {
             })
         };
         let result = reverse(&now)?;
-        if is_equal(&result, &now) {
-            return Err(UndoError::AlreadyReversed { change }.into());
+        if result.child("configuration") == now.child("configuration") {
+            return Err(Error::Undo(match past.has_effect() {
+                true => UndoError::AlreadyReversed { change },
+                false => UndoError::NoEffect { change },
+            }));
         }
         self.check_change(|env| undo::apply(env, &result, force))?;
         self.report_step(Progress::Action(format!("Undoing {change}")));
