@@ -227,16 +227,6 @@ fn a_change_can_require_the_actions_of_its_plan() {
 }
 
 #[test]
-fn the_plan_of_a_refresh_starts_nothing_that_runs() {
-    assert_eq!(
-        running().pcs("resource refresh IP --plan"),
-        "Plan (nothing has been changed):
-  The cluster would not start, stop, move or promote anything
-"
-    );
-}
-
-#[test]
 fn a_plan_lists_a_start_that_was_blocked_before() {
     let home = running();
     home.pcs("resource create first ocf:test:Address ip=10.0.0.2 --disabled");

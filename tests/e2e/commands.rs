@@ -76,6 +76,7 @@ fn plans(world: &mut World) -> TestResult {
     for (command, is_empty) in [("refresh one", false), ("cleanup", true), ("enable one", true)] {
         plan(&format!("resource {command}"), &json!({"nothing_to_do": is_empty}))?;
     }
+    plan("resource refresh one", &json!({"steps": [{"actions": []}]}))?;
     world.expect_output(client_host, "pcs resource restart one --plan", &["Step 1 of 2"])?;
     world.expect_failure(client_host, "pcs status --plan", &["changes nothing"])?;
     world.expect_failure(
