@@ -32,6 +32,8 @@ pub(crate) enum AdminRequest {
     Enabled(&'static str, bool),
     /// Makes a resource prefer a node.
     Prefer(&'static str, NodeId),
+    /// Disables a resource for good. Unlike `Enabled`, this is never undone.
+    Retire(&'static str),
     /// Forbids a resource on every node.
     BanEverywhere(&'static str),
     /// Sets the `remote-token` of a connection.
@@ -253,6 +255,7 @@ impl World {
                 "<constraints><rsc_location id='{name}-moved' rsc='{name}' node='n{node}' \
                  score='1000'/></constraints>"
             )),
+            AdminRequest::Retire(name) => self.request(&AdminRequest::Enabled(name, false)),
             AdminRequest::BanEverywhere(name) => modify(format!(
                 "<constraints><rsc_location id='{name}-banned' rsc='{name}'><rule id='{name}-all' \
                  score='-INFINITY'><expression id='{name}-any' attribute='#uname' \

@@ -27,10 +27,8 @@ pub(crate) const RESOURCE: &str = "b";
 
 /// The commands that follow the recovery, each with the health that must result. A resource that
 /// may run nowhere is missing, unless it is disabled.
-pub(crate) const STAGES: [(AdminRequest, bool); 2] = [
-    (AdminRequest::BanEverywhere(RESOURCE), false),
-    (AdminRequest::Enabled(RESOURCE, false), true),
-];
+pub(crate) const STAGES: [(AdminRequest, bool); 2] =
+    [(AdminRequest::BanEverywhere(RESOURCE), false), (AdminRequest::Retire(RESOURCE), true)];
 
 /// Checks that the cluster has settled with [`RESOURCE`] stopped.
 pub(crate) fn is_stopped(world: &World) -> Result<(), String> {
