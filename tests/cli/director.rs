@@ -206,3 +206,20 @@ fn deleting_a_director_keeps_only_the_addresses_that_others_use() {
         assert_eq!(home.document().contains(r#"id="web-ip""#), is_kept, "{other}: {output}");
     }
 }
+
+#[test]
+fn only_a_group_of_new_resources_without_a_default_gets_a_stickiness() {
+    let address = "resource create ip ocf:heartbeat:IPaddr2 ip=10.0.0.100";
+    for (before, is_sticky) in [
+        ("resource defaults update priority=1", true),
+        ("resource defaults update resource-stickiness=0", false),
+        (address, false),
+        (&format!("{address} --group web-group"), false),
+    ] {
+        let Some(home) = home_with_nftables() else { return };
+        home.pcs(before);
+        home.assert_silent(&[WEB]);
+        let group = home.pcs("resource config web-group");
+        assert_eq!(group.contains("resource-stickiness=1"), is_sticky, "{before}: {group}");
+    }
+}

@@ -13,6 +13,22 @@ use crate::report::{Failed, Outcome};
 use crate::rule::{self, Expression, RuleView};
 use crate::schema;
 
+/// The stickiness of new clusters and services. It keeps a resource in place while scores are equal,
+/// and any preference for a node outweighs it.
+const STICKINESS: (&str, &str) = ("resource-stickiness", "1");
+
+/// Returns the meta attribute that gives new resources a stickiness, or `None` if the resource
+/// defaults set one, even if it is 0.
+pub fn missing_stickiness(cib: &Element) -> Option<Pairs> {
+    let (name, value) = STICKINESS;
+    let defaults = cib.at(&["configuration", "rsc_defaults"]);
+    let is_set = defaults.is_some_and(|section| {
+        let section = crate::references::resolved(cib, section);
+        section.descendants().any(|pair| pair.get("name") == Some(name))
+    });
+    (!is_set).then(|| vec![(name.to_owned(), value.to_owned())])
+}
+
 /// The choice between resource defaults and operation defaults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {

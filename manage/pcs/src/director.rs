@@ -60,6 +60,9 @@ fn address(cib: &Element, ip: IpAddr) -> Option<String> {
 
 /// Creates a load balancer and any missing IP address resources in one group. The load balancer
 /// starts before the addresses, so that no client is refused.
+///
+/// A move ends the clients' connections, so a group of only new resources gets a stickiness.
+/// Existing resources keep their placement, which may rely on moving back to a preferred node.
 pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     let known = request.addresses.iter().filter_map(|ip| address(&env.cib, *ip));
     let known: Vec<String> = known.collect();
@@ -72,7 +75,10 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     if !alone.is_empty() {
         group::add(env, &group, &InsertPosition::End, &alone)?;
     }
+    let is_new = !request.addresses.is_empty() && !crate::ids::exists(&env.cib, &group);
     let mut first = known.into_iter().next();
+    let stickiness =
+        crate::defaults::missing_stickiness(&env.cib).filter(|_| is_new && first.is_none());
     for ip in &request.addresses {
         if address(&env.cib, *ip).is_some() {
             continue;
@@ -96,7 +102,11 @@ pub fn create(env: &mut Environment<'_>, request: &Request) -> Outcome {
     }
     let target =
         first.map_or(Target::Alone, |first| in_group(&group, InsertPosition::Before(first)));
-    resource(env, request, &request.id, AGENT, request.parameters.clone(), target)
+    resource(env, request, &request.id, AGENT, request.parameters.clone(), target)?;
+    if let Some(meta) = stickiness {
+        nvset::update(&mut env.cib, &group, "meta_attributes", &meta);
+    }
+    Ok(())
 }
 
 fn in_group(group: &str, place: InsertPosition) -> Target {
