@@ -319,11 +319,23 @@ pub fn differences(before: &Element, after: &Element, masking: &Masking<'_>) -> 
         let same = was.name() == element.name()
             && was.attributes().eq(element.attributes())
             && was_around == around
-            && anonymous_children(was) == anonymous_children(element);
+            && anonymous_children(was) == anonymous_children(element)
+            && !is_reordered(was, element);
         (!same).then(|| change(ChangeKind::Changed, id, element))
     }));
     changes.extend(outermost(&new, &old, ChangeKind::Created));
     changes
+}
+
+/// Returns `true` if a group has the members that it keeps in another order.
+fn is_reordered(before: &Element, after: &Element) -> bool {
+    fn kept<'a>(group: &'a Element, other: &Element) -> Vec<&'a str> {
+        let others: BTreeSet<&str> =
+            cib::resources::members(other).filter_map(Element::id).collect();
+        let ids = cib::resources::members(group).filter_map(Element::id);
+        ids.filter(|id| others.contains(id)).collect()
+    }
+    after.name() == "group" && kept(before, after) != kept(after, before)
 }
 
 fn is_set(element: &Element) -> bool {
