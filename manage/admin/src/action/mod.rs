@@ -13,6 +13,7 @@ mod errors;
 mod failures;
 mod hosts;
 mod lookup;
+mod meta_values;
 mod operate;
 mod outcome;
 mod perform;

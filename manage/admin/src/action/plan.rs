@@ -55,6 +55,7 @@ impl Planner {
             self.accepted += 1;
         }
         self.warn_of_devices(session, before.as_ref());
+        self.warn_of_meta_values(session, before.as_ref());
         match before {
             Some(before) if is_running && self.future.is_none() => {
                 self.check_quorum(session, &before)
@@ -76,6 +77,15 @@ impl Planner {
         }
         for warning in new {
             session.warn(Progress::Action(format!("Warning: {warning}")));
+        }
+    }
+
+    /// Warns of the meta attributes to which the change gives a value of the wrong type.
+    fn warn_of_meta_values(&self, session: &mut Session, before: Option<&Element>) {
+        let after = self.future.as_ref().or_else(|| session.dry_run().map(|dry_run| &*dry_run));
+        let warnings = |after| super::meta_values::new_warnings(before, after);
+        for warning in after.and_then(DryRun::cib).map(warnings).unwrap_or_default() {
+            session.warn(Progress::Action(warning));
         }
     }
 
