@@ -121,6 +121,11 @@ impl Action {
             Self::NodeRemove(action) => {
                 Some(if let [one] = &*action.node { one } else { "remove" })
             }
+            Self::RemoteRemove(action) => Some(&action.node),
+            Self::GuestRemove(action) => Some(&action.node),
+            Self::ClusterStop(action) if action.nodes.is_empty() && !action.is_local => {
+                Some("stop")
+            }
             Self::TicketGrant(action) => Some(&action.ticket),
             Self::TicketRevoke(action) => Some(&action.ticket),
             Self::ExpectedVotes(_) => Some("votes"),

@@ -114,7 +114,10 @@ pub struct ResourceDefaults {
 
 impl Definition for ResourceDefaults {
     fn title(&self) -> String {
-        "Change the resource defaults".to_owned()
+        match self.meta.as_slice() {
+            [(name, _)] => format!("Change the default {name}"),
+            _ => "Change the resource defaults".to_owned(),
+        }
     }
 
     fn equivalent(&self, _: &Element) -> Option<Vec<Action>> {

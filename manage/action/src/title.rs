@@ -18,10 +18,17 @@ pub fn names<S: AsRef<str>>(all: impl IntoIterator<Item = S>, plural: &str) -> S
 
 /// Returns the title of a list of actions.
 pub fn of_all(actions: &[Action]) -> String {
+    if let Some(title) = of_new_members(actions) {
+        return title;
+    }
     // A setup and a new resource are the purpose of the actions around them.
     let main = actions
         .iter()
         .find(|action| matches!(action, Action::ClusterSetup(_) | Action::NodeAdd(_)))
+        .or_else(|| match actions {
+            [Action::HostAuthenticate(_), purpose] => Some(purpose),
+            _ => None,
+        })
         .or_else(|| actions.first().filter(|first| matches!(first, Action::ResourceCreate(_))));
     let mut titles: Vec<String> = actions.iter().map(Action::title).collect();
     titles.dedup();
@@ -32,6 +39,18 @@ pub fn of_all(actions: &[Action]) -> String {
         (None, [first, _]) => format!("{first}, and 1 more change"),
         (None, [first, rest @ ..]) => format!("{first}, and {} more changes", rest.len()),
     }
+}
+
+/// Returns the title of a list that begins by creating several members of one group.
+fn of_new_members(actions: &[Action]) -> Option<String> {
+    let created = actions.iter().map_while(|action| match action {
+        Action::ResourceCreate(create) => Some((create.group.as_ref()?, &create.resource)),
+        _ => None,
+    });
+    let (groups, members): (Vec<&String>, Vec<&String>) = created.unzip();
+    let [group, rest @ ..] = groups.as_slice() else { return None };
+    (!rest.is_empty() && rest.iter().all(|other| other == group))
+        .then(|| format!("Create {} in {group}", names(members, "resources")))
 }
 
 /// Returns " on NODE", or nothing without a node.

@@ -27,7 +27,8 @@ pub const OPTIONS: [&str; 12] = [
     "timeout",
 ];
 
-const ON_FAIL: [&str; 8] =
+/// The values of the option `on-fail`.
+pub const ON_FAIL: [&str; 8] =
     ["block", "demote", "fence", "ignore", "restart", "restart-container", "standby", "stop"];
 const BOOLEANS: [&str; 2] = ["record-pending", "enabled"];
 

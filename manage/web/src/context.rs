@@ -42,13 +42,16 @@ pub(crate) struct Upload {
 }
 
 /// The receiver of the session's progress. It collects the messages, or is `None` once the request
-/// is a task, whose messages go to pcsd.
+/// is a task, whose messages go to pcsd. The flag is `true` for a request of the page.
 #[derive(Clone, Debug)]
-struct ProgressSink(Rc<RefCell<Option<Vec<String>>>>);
+struct ProgressSink(Rc<RefCell<Option<Vec<String>>>>, bool);
 
 impl Observer for ProgressSink {
     fn progress(&self, progress: Progress) {
         match (&mut *self.0.borrow_mut(), progress) {
+            // `pcs` says this of every default. On the page it would be a warning in every setup.
+            (_, Progress::Report(report))
+                if self.1 && matches!(report.message, pcs::Message::DefaultsMayBeOverridden) => {}
             (Some(_), Progress::Waiting(_)) | (_, Progress::Applying) => {}
             (Some(messages), progress) => messages.push(progress.to_string()),
             (None, Progress::Waiting(pending)) => send(&Frame::Waiting(pending.to_string()), &[]),
@@ -82,7 +85,8 @@ pub(crate) fn send(frame: &Frame, body: &[u8]) {
 
 impl Context {
     pub(crate) fn new(request: Request, body: Vec<u8>, source: Source, host: Host) -> Self {
-        let progress = ProgressSink(Rc::new(RefCell::new(Some(Vec::new()))));
+        let progress =
+            ProgressSink(Rc::new(RefCell::new(Some(Vec::new()))), request.login.is_some());
         let query = request.target.split_once('?').map_or("", |(_, query)| query);
         Self {
             query: Values::parse(query.as_bytes()),

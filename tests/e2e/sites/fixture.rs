@@ -43,7 +43,7 @@ fn is_installed() -> bool {
     numbers.ge([1, 2]) && Path::new("/").join(AGENT).exists()
 }
 
-pub(super) const BOOTH: Need = Need::Check(|| {
+pub(crate) const BOOTH: Need = Need::Check(|| {
     let has_booth = unpacked().map_or_else(is_installed, |root| root.join(AGENT).exists());
     (!has_booth).then(|| {
         "booth 1.2 or later is not installed; on Debian 13: apt-get install booth-pacemaker; on \

@@ -47,7 +47,7 @@ pub(super) struct Browser {
     pub(super) clicks: usize,
     /// The number of fields that were filled in or chosen.
     pub(super) inputs: usize,
-    display: Display,
+    pub(super) display: Display,
     origin: String,
 }
 

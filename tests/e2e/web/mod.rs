@@ -9,6 +9,7 @@ mod diagnosis;
 mod draft;
 mod driver;
 mod failures;
+mod forms;
 mod screenshots;
 mod security;
 mod setup;
@@ -20,8 +21,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use browser::Browser;
 
-use crate::needs::{NFTABLES, Need, PYTHON};
+use crate::needs::{NFTABLES, Need, PYTHON, QNETD, RESOURCE_AGENTS};
 use crate::scenario::{Scenario, scenario};
+use crate::sites::fixture;
 use crate::world::{TestError, TestResult, World, ensure};
 
 /// Something that a user does in the browser, with its name.
@@ -44,6 +46,28 @@ pub(crate) const TESTS: &[Scenario] = &[
         World::with_hosts(3, 1, |world| perform(world, tasks))
     })
     .needs(BROWSING),
+    scenario("in_a_browser_a_service_is_built_and_its_cluster_extended", || {
+        let tasks: &[Task] = tasks![
+            forms::set_up_a_cluster,
+            forms::set_up_a_service,
+            forms::arrange_a_group,
+            forms::change_a_weight,
+            forms::edit_an_alert_and_a_role,
+            forms::add_a_link,
+            forms::add_and_remove_remote_nodes,
+            forms::add_and_remove_a_quorum_device,
+            forms::stop_all_nodes,
+        ];
+        World::with_hosts(3, 2, |world| perform(world, tasks))
+    })
+    .needs(&[CHROMIUM, CHROMEDRIVER, NFTABLES, AXE, QNETD, RESOURCE_AGENTS]),
+    scenario("in_a_browser_a_ticket_is_granted_and_revoked", || {
+        World::with_hosts(fixture::HOSTS, 1, |world| {
+            fixture::set_up(world)?;
+            perform(world, tasks![forms::use_a_ticket])
+        })
+    })
+    .needs(&[CHROMIUM, CHROMEDRIVER, NFTABLES, PYTHON, AXE, fixture::BOOTH, RESOURCE_AGENTS]),
     scenario("in_a_browser_a_cluster_is_understood_and_changed", || {
         in_a_shop(
             3,
@@ -104,13 +128,10 @@ pub(crate) fn take_turn(test: &str) -> Option<MutexGuard<'static, ()>> {
     uses_browser(test).then(|| BROWSER.lock().unwrap_or_else(PoisonError::into_inner))
 }
 
-const BROWSING: &[Need] = &[
-    Need::Program("chromium", "chromium"),
-    Need::Program("chromedriver", "chromium-driver"),
-    NFTABLES,
-    PYTHON,
-    AXE,
-];
+const CHROMIUM: Need = Need::Program("chromium", "chromium");
+const CHROMEDRIVER: Need = Need::Program("chromedriver", "chromium-driver");
+
+const BROWSING: &[Need] = &[CHROMIUM, CHROMEDRIVER, NFTABLES, PYTHON, AXE];
 
 const AXE: Need = Need::Check(|| {
     audit::axe_path().is_none().then(|| {

@@ -95,6 +95,16 @@ const FORMS: &[(&str, &str)] = &[
     ("form-ban", "/forms/ban?resource=db"),
     ("form-clone", "/forms/clone?resource=report"),
     ("form-group", "/forms/group?resource=report"),
+    ("form-group-order", "/forms/group-order?resource=shop"),
+    ("form-service", "/forms/service?agent=stonith:fence_lab"),
+    ("form-ticket", "/forms/ticket?resource=db"),
+    ("form-weight", "/forms/weight?director=front&server=172.25.0.1:8080"),
+    ("form-add-remote", "/forms/add-remote"),
+    ("form-add-guest", "/forms/add-guest"),
+    ("form-add-link", "/forms/add-link"),
+    ("form-quorum-device", "/forms/quorum-device"),
+    ("form-edit-alert", "/forms/edit-alert?alert=log"),
+    ("form-edit-recipient", "/forms/edit-recipient?recipient=log-recipient"),
     ("form-location", "/forms/location?resource=db"),
     ("form-colocation", "/forms/colocation?resource=db"),
     ("form-order", "/forms/order?resource=db"),
@@ -130,7 +140,9 @@ fn capture(browser: &mut Browser, situation: &str, screen: &str) -> TestResult {
 
 /// Saves the current screen of a task, if screenshots were requested.
 pub(super) fn capture_task(browser: &mut Browser, screen: &str) -> TestResult {
-    directory().map_or(Ok(()), |_| capture(browser, "task", screen))
+    let display = browser.display;
+    directory().map_or(Ok(()), |_| capture(browser, "task", screen))?;
+    browser.set_display(display)
 }
 
 fn capture_all(browser: &mut Browser, situation: &str, screens: &[(&str, &str)]) -> TestResult {

@@ -135,7 +135,13 @@ fn parse_add(input: &mut Input<'_>, words: &[String]) -> Parsed<Action> {
 
 impl Definition for GroupAdd {
     fn title(&self) -> String {
-        format!("Add {} to {}", names(&self.resources, "resources"), self.group)
+        let (resources, group) = (names(&self.resources, "resources"), &self.group);
+        // With a position, the resources may be members already.
+        match (&self.before, &self.after) {
+            (Some(other), _) => format!("Put {resources} before {other} in {group}"),
+            (None, Some(other)) => format!("Put {resources} after {other} in {group}"),
+            (None, None) => format!("Add {resources} to {group}"),
+        }
     }
 
     fn print(&self, _: &Element) -> CommandLine {

@@ -145,7 +145,10 @@ fn plan_action(context: &mut Context) -> Result<Reply> {
         {
             "/resources".to_owned()
         }
-        Action::NodeRemove(_) | Action::ClusterDestroy(_) => "/".to_owned(),
+        Action::NodeRemove(_)
+        | Action::RemoteRemove(_)
+        | Action::GuestRemove(_)
+        | Action::ClusterDestroy(_) => "/".to_owned(),
         _ => back.clone(),
     };
     let change = Change { actions: vec![action], force: context.form.flag("force") };

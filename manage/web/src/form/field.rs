@@ -94,6 +94,14 @@ impl Field {
         }
     }
 
+    /// Returns the value of the line `NAME=VALUE` with this name, if the field has several lines.
+    pub(crate) fn line_value(&self, name: &str) -> Option<&str> {
+        let has_lines = matches!(self.kind, FieldKind::Lines | FieldKind::SecretLines);
+        let lines = self.values.first().filter(|_| has_lines)?.lines();
+        let mut pairs = lines.filter_map(|line| line.split_once('='));
+        pairs.find(|(other, _)| other.trim() == name).map(|(_, value)| value.trim())
+    }
+
     /// Turns a text field into one whose value is never rendered.
     pub(crate) fn conceal(&mut self) {
         match self.kind {

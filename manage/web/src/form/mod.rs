@@ -15,7 +15,7 @@ pub(crate) use field::{Field, FieldKind, choices, labelled};
 
 use crate::change::Proposal;
 use crate::context::Context;
-use crate::failure::{Failure, Result};
+use crate::failure::{Failure, FailureKind, Result};
 use crate::reply::{Mode, Page, Reply, Section};
 use crate::values::Options;
 use crate::values::Values;
@@ -98,6 +98,16 @@ impl Input {
     /// Untouched fields are left out, so a form never undoes what another user changed meanwhile.
     pub(crate) fn changes(&self, prefix: &str) -> Options {
         self.values.changes(prefix, &self.initial)
+    }
+}
+
+impl Submission {
+    /// Creates the submission of an edit form. Fails if there is no action.
+    pub(crate) fn of_edits(actions: Vec<Action>, next: impl Into<String>) -> Result<Self> {
+        if actions.is_empty() {
+            return Err(Failure::new(FailureKind::Rejected, "No value in the form was edited."));
+        }
+        Ok(Self { actions, next: next.into() })
     }
 }
 
@@ -184,16 +194,24 @@ impl FormView {
     /// the one with the wrong value, and preferably one that the user has edited.
     fn field_of(&self, error: &FieldError) -> Option<&Field> {
         let has_name = |field: &&Field| {
-            field.name == error.field || field.name.ends_with(&format!(".{}", error.field))
+            field.name == error.field
+                || field.name.ends_with(&format!(".{}", error.field))
+                || field.line_value(&error.field).is_some()
         };
         let has_value = |field: &&Field| {
-            error
-                .value
-                .as_ref()
-                .is_some_and(|value| field.values.iter().any(|own| own.trim() == value))
+            let own = field.values.iter().map(|own| own.trim());
+            let mut own = own.chain(field.line_value(&error.field));
+            error.value.as_ref().is_some_and(|value| own.any(|own| own == value))
+        };
+        // An error without a value is about an option that was left out.
+        let is_left_out = |field: &&Field| {
+            error.value.is_none()
+                && (field.name == error.field || field.values.iter().all(String::is_empty))
         };
         let candidates = self.fields().filter(|field| has_name(field) || has_value(field));
-        candidates.min_by_key(|field| (!has_name(field), !has_value(field), !field.is_edited))
+        candidates.min_by_key(|field| {
+            (!has_name(field), !has_value(field) && !is_left_out(field), !field.is_edited)
+        })
     }
 
     /// Renders the fields, with each error of `failure` at its field.

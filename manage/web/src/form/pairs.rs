@@ -35,13 +35,19 @@ pub(crate) fn addition(legend: &str, (name, value): (&str, &str), sent: &Values)
     Group::open(legend, fields)
 }
 
-/// Returns the edited values and the added one. Fails if there is none.
-pub(crate) fn changes(input: &Input) -> Result<Options> {
+/// Returns the edited values and the added one.
+pub(crate) fn edits(input: &Input) -> Result<Options> {
     let mut changes = input.changes(PREFIX);
     let value = input.values.text("new_value");
     if !value.is_empty() || input.values.optional("new_name").is_some() {
         changes.insert(input.values.required("new_name")?, value.to_owned());
     }
+    Ok(changes)
+}
+
+/// Like [`edits`], but fails if there is none.
+pub(crate) fn changes(input: &Input) -> Result<Options> {
+    let changes = edits(input)?;
     match changes.is_empty() {
         true => Err(Failure::new(FailureKind::Rejected, "Edit or add a value first.")),
         false => Ok(changes),

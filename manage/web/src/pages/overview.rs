@@ -49,7 +49,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
             (ui::incidents::list(context, &status, &incidents))
         }
         @if instances.is_empty() && !is_filtered { (first_steps(context)) }
-        (tickets::render(&status.state.snapshot.tickets))
+        (tickets::render(context, &status.state.snapshot.tickets))
         (lockspaces::render(status.state.lockspaces()))
         (placement::render(context, &status.state, &instances))
         (not_running)
@@ -157,6 +157,7 @@ fn first_steps(context: &Context) -> Markup {
     let buttons = html! {
         @if context.write_denial().is_none() {
             a.button href="/agents?fencing=true" { "Add a fence device…" }
+            a.button href="/setup/service" { "Set up a service…" }
             a.button href="/agents" { "Add a resource…" }
             (ui::form_button(context, "Add a load balancer", "balancer", &[]))
         }

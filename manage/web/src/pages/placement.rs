@@ -33,7 +33,7 @@ pub(super) fn render(
             "resources",
             "Resources",
             &html! {},
-            &resources::table(instances, context.query.text("q")),
+            &resources::table(&state.cib, instances, context.query.text("q")),
         )
     };
     if nodes.is_empty() {

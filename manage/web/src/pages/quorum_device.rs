@@ -1,4 +1,4 @@
-//! The quorum device on the overview.
+//! The quorum device on the overview and on the page of the cluster.
 
 use maud::{Markup, html};
 use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, HeuristicsResult};
@@ -9,6 +9,11 @@ use crate::ui::{self, State};
 
 /// Renders the section of the quorum device, or nothing if the cluster has none.
 pub(super) fn render(info: Option<&LiveInfo>) -> Markup {
+    with_buttons(info, &html! {})
+}
+
+/// Like [`render`], with buttons beside the heading.
+pub(super) fn with_buttons(info: Option<&LiveInfo>, buttons: &Markup) -> Markup {
     let Some((info, device)) = info.and_then(|info| Some((info, info.membership.device.as_ref()?)))
     else {
         return html! {};
@@ -38,7 +43,7 @@ pub(super) fn render(info: Option<&LiveInfo>) -> Markup {
     };
     let state_heading = format!("State on {}", info.local_node);
     let headings = ["Host", &state_heading, "Settings", "Heuristics", "Votes of the cluster"];
-    ui::section("quorum-device", "Quorum device", &html! {}, &ui::table(&headings, &row))
+    ui::section("quorum-device", "Quorum device", buttons, &ui::table(&headings, &row))
 }
 
 fn state(device: &DeviceStatus) -> State {

@@ -112,3 +112,14 @@ pub(super) fn restart_button(context: &Context, node: &RemoteNode) -> Markup {
         &action::ResourceRestart { resource: resource.clone(), node }.into(),
     )
 }
+
+/// Renders the button that removes a remote or guest node. A bundle's nodes belong to the bundle.
+pub(super) fn remove_button(context: &Context, remote: &RemoteNode) -> Markup {
+    let node = remote.name.clone();
+    let action = match remote.kind {
+        RemoteKind::Remote => action::RemoteRemove { node }.into(),
+        RemoteKind::Guest => action::GuestRemove { node }.into(),
+        RemoteKind::Bundle => return html! {},
+    };
+    ui::button(context, "Remove from the cluster", &action)
+}

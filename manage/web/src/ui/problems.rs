@@ -76,6 +76,7 @@ pub(super) fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
         | ProblemKind::NodeUnfenceable => {
             html! { a.button href="/agents?fencing=true" { "Add a fence device…" } }
         }
+        ProblemKind::SingleLink => super::form_button(context, "Add a link", "add-link", &[]),
         ProblemKind::NoRedundancy => super::form_button(context, "Add a node", "add-node", &[]),
         ProblemKind::NoQuorum | ProblemKind::LogBlocked => {
             quorum_button(context, kind).unwrap_or_default()

@@ -1,5 +1,9 @@
 //! Lists of resources.
 
+use std::collections::BTreeMap;
+use std::net::{IpAddr, SocketAddr};
+
+use cib::Element;
 use maud::{Markup, html};
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
@@ -89,14 +93,19 @@ fn collect<'a>(
 }
 
 /// Renders instances as a table with a filter. The most urgent ones come first.
-pub(crate) fn table(instances: &[Instance<'_>], filter: &str) -> Markup {
+pub(crate) fn table(cib: &Element, instances: &[Instance<'_>], filter: &str) -> Markup {
+    let found = matching_addresses(cib, filter);
+    let addresses = |one: &Instance<'_>| found.get(one.id()).map_or(&[][..], Vec::as_slice);
     let mut rows: Vec<&Instance<'_>> =
-        instances.iter().filter(|one| matches(one, filter)).collect();
+        instances.iter().filter(|one| matches(one, addresses(one), filter)).collect();
     rows.sort_by_key(|one| one.state.min(State::Well));
     let body = html! {
         @for one in &rows {
             tr {
-                th scope="row" { (resource_link(one.id())) }
+                th scope="row" {
+                    (resource_link(one.id()))
+                    @for address in addresses(one) { " " code.secondary { (address) } }
+                }
                 td { (one.state.label(one.word)) }
                 td data-label="on" { @for node in &one.status.nodes { (node_link(node)) " " } }
                 td data-label="in" { @if let Some(parent) = parent(one) { a href=(url::resource(parent)) { (parent) } } }
@@ -107,7 +116,7 @@ pub(crate) fn table(instances: &[Instance<'_>], filter: &str) -> Markup {
     html! {
         form #resource-filter .filter role="search" aria-label="Resources" data-filter {
             input type="search" name="q" value=(filter) aria-label="Filter resources"
-                placeholder="Filter by name, state, node or agent";
+                placeholder="Name, address, state, node or agent";
             span.secondary role="status" { (rows.len()) " of " (instances.len()) }
         }
         @if rows.is_empty() {
@@ -122,13 +131,42 @@ fn parent<'a>(instance: &Instance<'a>) -> Option<&'a str> {
     instance.group.or(instance.clone.map(ResourceStatus::configured_id))
 }
 
+/// The parameters that hold the addresses of a resource or of a balancer's servers.
+const ADDRESS_PARAMETERS: [&str; 5] = ["ip", "ipaddr", "ipv6addr", "virtual", "server"];
+
+/// Returns the addresses of each primitive that contain a word of the filter. Only IP addresses
+/// with an optional port count, because other text in parameters can be secret.
+fn matching_addresses<'a>(cib: &'a Element, filter: &str) -> BTreeMap<&'a str, Vec<String>> {
+    let words: Vec<String> = filter.split_whitespace().map(str::to_lowercase).collect();
+    let canonical = |text: &str| {
+        let socket = || text.parse::<SocketAddr>().ok().map(|socket| socket.to_string());
+        text.parse::<IpAddr>().ok().map(|ip| ip.to_string()).or_else(socket)
+    };
+    // A plain number or letter is more likely a part of a name.
+    let parts: Vec<&str> =
+        words.iter().map(String::as_str).filter(|word| word.contains(['.', ':'])).collect();
+    let of_primitive = |primitive: &'a Element| {
+        let value = |name| pcs::nvset::value(primitive, "instance_attributes", name);
+        let entries =
+            ADDRESS_PARAMETERS.into_iter().filter_map(value).flat_map(director::core::split);
+        let all = entries.filter_map(|entry| canonical(entry.split([',', '/']).next()?));
+        let found = all.filter(|address| parts.iter().any(|part| address.contains(*part)));
+        Some((primitive.id()?, found.collect()))
+    };
+    pcs::resource::primitives(cib)
+        .take_while(|_| !parts.is_empty())
+        .filter_map(of_primitive)
+        .collect()
+}
+
 /// Returns `true` if each word of the filter occurs in a column of the instance's row.
-fn matches(instance: &Instance<'_>, filter: &str) -> bool {
+fn matches(instance: &Instance<'_>, addresses: &[String], filter: &str) -> bool {
     let nodes = instance.status.nodes.iter().map(String::as_str);
     let columns = [instance.id(), instance.word, &instance.status.agent]
         .into_iter()
         .chain(parent(instance))
-        .chain(nodes);
+        .chain(nodes)
+        .chain(addresses.iter().map(String::as_str));
     filter
         .split_whitespace()
         .all(|word| columns.clone().any(|text| text.to_lowercase().contains(&word.to_lowercase())))

@@ -182,6 +182,7 @@ fn buttons(context: &Context, director: &str, status: &ServerStatus) -> Markup {
     };
     let (director, server) = names();
     html! {
+        (ui::form_button(context, "Weight", "weight", &[("director", &director), ("server", &server)]))
         (ui::button(context, label, &toggle))
         (ui::button(context, "Remove", &action::ServerRemove { director, server: server.into() }.into()))
     }

@@ -12,4 +12,4 @@ use crate::route::Route;
 
 pub(super) const ROUTES: &[Route] = &[Route::get("/balancers", list::show)];
 
-pub(super) const FORMS: &[Form] = &[forms::BALANCER, forms::SERVER];
+pub(super) const FORMS: &[Form] = &[forms::BALANCER, forms::SERVER, forms::WEIGHT];

@@ -2,7 +2,7 @@
 
 use action::AclPermission;
 use maud::{Markup, html};
-use pcs::acl::{AclView, SubjectView};
+use pcs::acl::{AclView, RoleView, SubjectView};
 
 use super::frame::{self, ACCESS};
 use crate::context::Context;
@@ -13,11 +13,17 @@ use crate::ui::{self, State};
 
 pub(super) const ROLE_FORM: Form = Form { name: "role", view: role_view, submit: submit_role };
 
+pub(super) const PERMISSIONS_FORM: Form =
+    Form { name: "permissions", view: permissions_view, submit: submit_permissions };
+
 pub(super) const ASSIGN_FORM: Form =
     Form { name: "assign-roles", view: assign_view, submit: submit_assignment };
 
 /// The XPath expression that selects the whole CIB.
 const EVERYTHING: &str = "/cib";
+
+const ROLE_WARNING: &str =
+    "The right to change a resource or an alert is the right to run programs on the nodes.";
 
 /// The kinds of permission, each with the label of its field.
 const KINDS: [(&str, &str); 3] =
@@ -80,6 +86,7 @@ fn roles(context: &Context, acls: &AclView) -> Markup {
                     @if role.permissions.is_empty() { span.secondary { "None" } }
                 }
                 td.actions {
+                    (ui::form_button(context, "Edit", PERMISSIONS_FORM.name, &[("role", &role.id)]))
                     (ui::button(context, "Delete", &action::AclRoleDelete { role: role.id.clone(), ..Default::default() }.into()))
                 }
             }
@@ -126,15 +133,61 @@ fn role_view(_: &mut Context) -> Result<FormView> {
         Field::text("role", "Name").required(),
         Field::new("base", "The whole cluster", FieldKind::Radio(bases)).value("read"),
     ];
+    Ok(FormView::new(Section::Cluster, "Add a role", ACCESS, fields)
+        .introduction(ROLE_WARNING)
+        .group(Group::open("Individual parts", part_fields())))
+}
+
+/// Returns an empty field for each kind of permission.
+fn part_fields() -> Vec<Field> {
     let help = "One on each line: the id of a resource or of another element, or an XPath \
-                expression that begins with /.";
+                expression that begins with /. The whole cluster is /cib.";
     let mut parts = Vec::from(KINDS.map(|(kind, label)| Field::new(kind, label, FieldKind::Lines)));
     help.clone_into(&mut parts[0].help);
-    Ok(FormView::new(Section::Cluster, "Add a role", ACCESS, fields)
-        .introduction(
-            "The right to change a resource or an alert is the right to run programs on the nodes.",
-        )
-        .group(Group::open("Individual parts", parts)))
+    parts
+}
+
+fn find_role(context: &mut Context) -> Result<RoleView> {
+    let mut roles = pcs::acl::view(&context.session.configuration()?).roles.into_iter();
+    let role = roles.find(|one| one.id == context.query.text("role"));
+    role.ok_or_else(|| Failure::not_found("There is no such role."))
+}
+
+fn permissions_view(context: &mut Context) -> Result<FormView> {
+    let role = find_role(context)?;
+    let filled = |field: Field| {
+        let own = role.permissions.iter().filter(|one| one.kind == field.name);
+        let lines: Vec<String> = own.map(|one| as_line(&one.target)).collect();
+        field.value(lines.join("\r\n"))
+    };
+    let fields = part_fields().into_iter().map(filled).collect();
+    Ok(FormView::new(Section::Cluster, format!("Permissions of {}", role.id), ACCESS, fields)
+        .introduction(ROLE_WARNING))
+}
+
+fn as_line(target: &str) -> String {
+    target.trim().replace(['\r', '\n'], " ")
+}
+
+/// Adds and deletes the permissions of the edited lines. The others keep their ids and attributes.
+fn submit_permissions(context: &mut Context, input: &Input) -> Result<Submission> {
+    let role = find_role(context)?;
+    let (mut actions, mut permissions) = (Vec::new(), Vec::<AclPermission>::new());
+    for (kind, _) in KINDS {
+        let (old, new) = (input.initial.lines(kind), input.values.lines(kind));
+        let is_removed = |line: String| old.contains(&line) && !new.contains(&line);
+        let own = role.permissions.iter().filter(|one| one.kind == kind);
+        let removed = own.filter(|one| is_removed(as_line(&one.target)));
+        actions
+            .extend(removed.map(|one| action::AclPermissionDelete { id: one.id.clone() }.into()));
+        permissions.extend(new.iter().filter(|line| !old.contains(line)).map(|line| {
+            AclPermission { access: kind.to_owned(), scope: line.clone(), scope_type: None }
+        }));
+    }
+    if !permissions.is_empty() {
+        actions.insert(0, action::AclPermissionAdd { role: role.id, permissions }.into());
+    }
+    Submission::of_edits(actions, ACCESS)
 }
 
 fn submit_role(_: &mut Context, input: &Input) -> Result<Submission> {

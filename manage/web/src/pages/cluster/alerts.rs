@@ -7,7 +7,7 @@ use status::problem::{Problem, Subject};
 use super::frame::{self, ALERTS};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
-use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled};
+use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled, pairs};
 use crate::reply::{Reply, Section};
 use crate::ui::{self, State, problems};
 
@@ -29,16 +29,21 @@ const KINDS: [(&str, &str); 4] = [
 ];
 
 /// The prefix of the fields that hold options.
-const OPTION: &str = "option.";
+const OPTION: &str = pairs::PREFIX;
 
-pub(super) fn show(context: &mut Context) -> Result<Reply> {
-    let status = context.status()?;
+/// Returns the alerts without their secrets.
+pub(super) fn masked_alerts(context: &mut Context) -> Result<Vec<Alert>> {
     let mut cib = context.session.configuration()?;
     // Masking the resources would read the metadata of all their agents.
     if let Some(configuration) = cib.child_mut("configuration") {
         configuration.retain_children(|section| section.name() == "alerts");
     }
-    let alerts = pcs::alert::alerts(&admin::masked_export::mask(&cib));
+    Ok(pcs::alert::alerts(&admin::masked_export::mask(&cib)))
+}
+
+pub(super) fn show(context: &mut Context) -> Result<Reply> {
+    let status = context.status()?;
+    let alerts = masked_alerts(context)?;
     let failures: Vec<&Problem> =
         status.problems.iter().filter(|one| matches!(one.subject, Subject::Alert(_))).collect();
     let kinds = html! {
@@ -60,7 +65,6 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
     let has_failed = failures.iter().any(|one| one.subject == Subject::Alert(alert.id.clone()));
     let add =
         ui::form_button(context, "Add a recipient", RECIPIENT_FORM.name, &[("alert", &alert.id)]);
-    let is_built_in = [MAIL, WEBHOOK, FILE].contains(&alert.path.as_str());
     let options =
         alert.instance_attributes.iter().chain(&alert.meta_attributes).flat_map(|set| &set.nvpairs);
     html! {
@@ -70,12 +74,13 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                     h3 { (alert.id) }
                     code.secondary { (alert.path) }
                     @if has_failed { (State::Failed.label("failed")) }
-                    @else if is_built_in && alert.recipients.is_empty() {
+                    @else if is_built_in(&alert.path) && alert.recipients.is_empty() {
                         (State::Warning.label("has no recipient"))
                     }
                 }
                 div.buttons {
                     (add)
+                    (ui::form_button(context, "Edit", "edit-alert", &[("alert", &alert.id)]))
                     (ui::button(context, "Delete", &action::AlertDelete { alert: alert.id.clone().into() }.into()))
                 }
             }
@@ -93,12 +98,19 @@ fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
                             }
                         }
                         @let remove = action::RecipientDelete { id: recipient.id.clone().into() }.into();
-                        (ui::button(context, "Remove", &remove))
+                        div.buttons {
+                            (ui::form_button(context, "Change", "edit-recipient", &[("recipient", &recipient.id)]))
+                            (ui::button(context, "Remove", &remove))
+                        }
                     }
                 }
             }
         }
     }
+}
+
+pub(super) fn is_built_in(path: &str) -> bool {
+    [MAIL, WEBHOOK, FILE].contains(&path)
 }
 
 fn events(select: Option<&Select>) -> String {
@@ -114,7 +126,7 @@ fn events(select: Option<&Select>) -> String {
     names.join(", ")
 }
 
-fn recipient_field(path: &str) -> Field {
+pub(super) fn recipient_field(path: &str) -> Field {
     match path {
         MAIL => Field::text("value", "Recipient")
             .placeholder("admin@example.org")
@@ -130,8 +142,10 @@ fn recipient_field(path: &str) -> Field {
     }
 }
 
-fn mail_fields() -> [Group; 2] {
+/// Returns the empty fields for the options of a built-in alert.
+pub(super) fn option_groups(path: &str) -> Vec<Group> {
     let option = |name: &str, label: &str| Field::text(format!("{OPTION}{name}"), label);
+    let secret = |name, label| Field { kind: FieldKind::Secret, ..option(name, label) };
     let security = labelled(&[
         ("", "STARTTLS with a user, otherwise none"),
         ("starttls", "STARTTLS"),
@@ -145,9 +159,15 @@ fn mail_fields() -> [Group; 2] {
     let login = vec![
         Field { kind: FieldKind::Select(security), ..option("smtp_security", "Encryption") },
         option("smtp_user", "User"),
-        Field { kind: FieldKind::Secret, ..option("smtp_password", "Password") },
+        secret("smtp_password", "Password"),
     ];
-    [Group::open("", server), Group::folded("Encryption and log-in", login)]
+    match path {
+        MAIL => vec![Group::open("", server), Group::folded("Encryption and log-in", login)],
+        WEBHOOK => {
+            vec![Group::open("", vec![secret("webhook_authorization", "Authorization header")])]
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn alert_view(context: &mut Context) -> Result<FormView> {
@@ -169,13 +189,6 @@ fn alert_view(context: &mut Context) -> Result<FormView> {
     } else {
         fields.push(recipient_field(path).required());
     }
-    if path == WEBHOOK {
-        fields.push(Field::new(
-            format!("{OPTION}webhook_authorization"),
-            "Authorization header",
-            FieldKind::Secret,
-        ));
-    }
     let mut view = FormView::new(
         Section::Cluster,
         format!("Add an alert: {}", label.to_lowercase()),
@@ -185,9 +198,7 @@ fn alert_view(context: &mut Context) -> Result<FormView> {
     .introduction(
         "The alert reports nodes that join or leave, fencings, and the operations of resources.",
     );
-    if path == MAIL {
-        view.groups.extend(mail_fields());
-    }
+    view.groups.extend(option_groups(path));
     Ok(view)
 }
 

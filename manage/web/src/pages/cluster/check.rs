@@ -32,11 +32,22 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         span.secondary { "Checked at " (ui::time(status.state.time)) }
         a.button href=(frame::CHECK) { "Check again" }
     };
-    let add = ui::form_button(context, "Add a node", "add-node", &[]);
+    let form = |label, name| ui::form_button(context, label, name, &[]);
+    let has_device =
+        status.state.live.as_ref().is_some_and(|info| info.membership.device.is_some());
+    let more = html! {
+        (form("Add a remote node", "add-remote"))
+        (form("Add a guest node", "add-guest"))
+        (form("Add a link", "add-link"))
+        @if !has_device { (form("Add a quorum device", "quorum-device")) }
+    };
+    let add = html! { (form("Add a node", "add-node")) (ui::menu("Add more", &more)) };
+    let remove = ui::button(context, "Remove the device", &action::QuorumDeviceRemove {}.into());
     let content = html! {
         (ui::section("findings", "Will the cluster survive the next failure?", &again, &findings))
         (ui::section("nodes", "Nodes", &add, &nodes(&status.state)))
         (crate::pages::remote_nodes::render(&status.state, &status.state.remote_nodes()))
+        (crate::pages::quorum_device::with_buttons(status.state.live.as_ref(), &remove))
     };
     Ok(frame::page(context, frame::CHECK, &content).mode(Mode::Static).into())
 }

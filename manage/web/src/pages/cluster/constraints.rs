@@ -25,6 +25,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         (add("Location: prefer or avoid a node", "location"))
         (add("Colocation: run together or apart", "colocation"))
         (add("Order: start one after another", "order"))
+        (add("Ticket: run on one of several sites", "ticket"))
         (add("Sets of resources", "set"))
     };
     let menu = ui::menu("Add a constraint", &kinds);

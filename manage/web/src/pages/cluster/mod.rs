@@ -1,6 +1,7 @@
 //! The pages for the cluster as a whole: its check and the parts of its configuration.
 
 mod access;
+mod alert_edits;
 mod alerts;
 mod check;
 mod configuration;
@@ -30,7 +31,10 @@ pub(super) const FORMS: &[Form] = &[
     constraints::TAG_FORM,
     alerts::ALERT_FORM,
     alerts::RECIPIENT_FORM,
+    alert_edits::ALERT_FORM,
+    alert_edits::RECIPIENT_FORM,
     access::ROLE_FORM,
+    access::PERMISSIONS_FORM,
     access::ASSIGN_FORM,
     configuration::APPLY_FORM,
 ];

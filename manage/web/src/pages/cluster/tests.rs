@@ -96,7 +96,9 @@ fn submit(form: Form, target: &str, body: &str, file: Option<Vec<u8>>) -> Vec<Ac
 
 #[test]
 fn no_page_form_or_download_contains_a_secret() {
-    let forms = super::FORMS.iter().map(|form| format!("/forms/{}?alert=chat", form.name));
+    let forms = super::FORMS
+        .iter()
+        .map(|form| format!("/forms/{}?alert=chat&recipient=chat-room&role=reader", form.name));
     let pages = super::ROUTES.iter().map(|route| route.path).chain([
         "/fencing",
         "/nodes/n1",

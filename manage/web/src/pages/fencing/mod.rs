@@ -93,13 +93,18 @@ fn headline(is_on: bool, lost: &[&str], nodes: &[NodeCoverage]) -> Markup {
     html! { p.headline { (state.label(&verdict)) span.secondary { (detail) } } }
 }
 
-fn switch(context: &Context, cib: &Element, is_on: bool) -> Markup {
+/// Returns the action that switches fencing on or off.
+pub(super) fn switch_action(cib: &Element, is_on: bool) -> action::Action {
     // The newer name of the property has precedence where it is set.
     let has_new_name = pcs::property::value(cib, "fencing-enabled").is_some();
     let name = if has_new_name { "fencing-enabled" } else { "stonith-enabled" };
     let properties = [(name.to_owned(), is_on.to_string())].into();
+    action::ClusterProperties { properties }.into()
+}
+
+fn switch(context: &Context, cib: &Element, is_on: bool) -> Markup {
     let label = if is_on { "Switch fencing on" } else { "Switch fencing off" };
-    ui::button(context, label, &action::ClusterProperties { properties }.into())
+    ui::button(context, label, &switch_action(cib, is_on))
 }
 
 fn concerns_fencing(problem: &Problem) -> bool {

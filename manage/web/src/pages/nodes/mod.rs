@@ -86,7 +86,7 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
     let mut instances = resources::instances(&state.snapshot.status);
     instances.retain(|one| one.is_on(&node.name));
     if instances.len() > UNFILTERED_MAX {
-        return resources::table(&instances, context.query.text("q"));
+        return resources::table(&state.cib, &instances, context.query.text("q"));
     }
     if instances.is_empty() {
         let text = match node {
@@ -138,7 +138,7 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
     };
     // No device fences a guest node.
     if let Some(guest) = remote.filter(|_| status.kind == NodeKind::Guest) {
-        return html! { (start) (standby) (maintenance) (remote_nodes::restart_button(context, guest)) };
+        return html! { (start) (standby) (maintenance) (remote_nodes::restart_button(context, guest)) (remote_nodes::remove_button(context, guest)) };
     }
     let (first, further) = match (status.unclean, is_running) {
         _ if is_arbitrator => (start, html! {}),
@@ -160,6 +160,7 @@ fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) 
             (button("Fence and leave off", action::NodeFence { node: node(), off: true }.into()))
         }
         @if is_member { (button("Remove from the cluster", action::NodeRemove { node: node().into() }.into())) }
+        @if let Some(remote) = remote { (remote_nodes::remove_button(context, remote)) }
     };
     html! { (first) (ui::menu("More", &menu)) }
 }

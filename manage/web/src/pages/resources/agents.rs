@@ -70,7 +70,16 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     let mut found: Vec<Entry> = entries.filter(|entry| entry.matches(query)).collect();
     found.sort_by_cached_key(|entry| (entry.rank, entry.name.kind.to_lowercase()));
     let (common, others) = found.split_at(found.partition_point(|entry| entry.purpose.is_some()));
+    let is_for_service = is_fencing && context.query.flag("service");
+    let form = if is_for_service { "service" } else { "create" };
     let (section, title, introduction, example) = match is_fencing {
+        true if is_for_service => (
+            Section::Resources,
+            "Set up a service",
+            "A service needs fencing, so that it never runs on two nodes at once. First choose the \
+             agent for the device that can switch your nodes off.",
+            "Search, such as ipmi or vmware",
+        ),
         true => (
             Section::Fencing,
             "Add a fence device",
@@ -90,24 +99,25 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
         p.introduction { (introduction) }
         form #search .filter role="search" aria-label="Agents" data-filter {
             @if is_fencing { input type="hidden" name="fencing" value="true"; }
+            @if is_for_service { input type="hidden" name="service" value="true"; }
             input type="search" name="q" value=(query) aria-label="Search agents" placeholder=(example);
             span.secondary role="status" { (found.len()) " of " (names.len()) }
         }
         @if found.is_empty() {
             p.empty { "No agent on this node matches. The package " (package) " has more agents." }
         }
-        (list("common", "Common agents", common))
-        (list("others", other_heading, others))
+        (list("common", "Common agents", common, form))
+        (list("others", other_heading, others, form))
     };
     Ok(Page::new(section, title, content).into())
 }
 
-fn list(id: &str, heading: &str, entries: &[Entry]) -> Markup {
+fn list(id: &str, heading: &str, entries: &[Entry], form: &str) -> Markup {
     let rows = html! {
         @for Entry { name, purpose, description, .. } in entries {
             @let full_name = name.to_string();
             tr {
-                th scope="row" { a href=(url::form("create", &[("agent", &full_name)])) { (name.kind) } }
+                th scope="row" { a href=(url::form(form, &[("agent", &full_name)])) { (name.kind) } }
                 td.grow { (purpose.unwrap_or(description)) }
                 td.secondary.wide-only { (full_name) }
             }

@@ -99,11 +99,22 @@ fn structure(context: &Context, view: &View<'_>) -> Markup {
     html! {
         @if let Some(group) = group { (ungroup("Take out of the group", group, vec![view.id.to_owned()])) }
         @if is_group { (form("Add a member", "group")) }
+        (order_button(context, view))
         @if is_top && is_group { (ungroup("Dissolve the group", view.id, Vec::new())) }
         @if is_top && view.is_primitive() { (form("Add to a group", "group")) }
         @if is_top && view.multiplier().is_none() { (form("Clone to several nodes", "clone")) }
         @if is_clone(view.element) {
             (ui::button(context, "Unclone", &action::ResourceUnclone { resource: view.id.to_owned() }.into()))
+        }
+    }
+}
+
+/// Renders the button that reorders a group of several members, on its page or on a member's.
+pub(super) fn order_button(context: &Context, view: &View<'_>) -> Markup {
+    let mut near = std::iter::once(view.element).chain(view.ancestors.first().copied());
+    html! {
+        @if near.any(|one| one.name() == "group" && members(one).count() > 1) {
+            (ui::form_button(context, "Change the order", "group-order", &[("resource", view.id)]))
         }
     }
 }

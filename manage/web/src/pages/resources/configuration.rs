@@ -42,6 +42,7 @@ pub(super) fn constraints(view: &View<'_>) -> Markup {
             (button("Prefer or avoid a node", "location"))
             (button("Run with another resource", "colocation"))
             (button("Start after another resource", "order"))
+            (button("Run only with a ticket", "ticket"))
         };
         ui::menu("Add", &buttons)
     });

@@ -29,6 +29,7 @@ pub(super) const ROUTES: &[Route] = &[
     Route::get("/resources", list),
     Route::get("/resources/{id}", detail::show),
     Route::get("/agents", agents::show),
+    Route::get("/setup/service", forms::begin_service),
 ];
 
 fn list(context: &mut Context) -> Result<Reply> {
@@ -36,7 +37,9 @@ fn list(context: &mut Context) -> Result<Reply> {
     let instances = ui::resources::instances(&status.state.snapshot.status);
     let add = match context.write_denial() {
         Some(denial) => html! { button disabled title=(denial) { "Add a resource…" } },
-        None => html! { a.button href="/agents" { "Add a resource…" } },
+        None => {
+            html! { a.button href="/setup/service" { "Set up a service…" } a.button href="/agents" { "Add a resource…" } }
+        }
     };
     let page = |content| Page::new(Section::Resources, "Resources", content);
     if instances.is_empty() {
@@ -45,5 +48,7 @@ fn list(context: &mut Context) -> Result<Reply> {
         return Ok(page(ui::empty(text, &add)).into());
     }
     let actions = html! { a href="/cluster/constraints" { "Constraints" } (add) };
-    Ok(page(ui::resources::table(&instances, context.query.text("q"))).actions(actions).into())
+    Ok(page(ui::resources::table(&status.state.cib, &instances, context.query.text("q")))
+        .actions(actions)
+        .into())
 }

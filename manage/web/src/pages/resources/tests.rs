@@ -237,3 +237,143 @@ fn the_diagram_of_a_large_group_is_limited_to_the_nearest_members() {
     assert!(graph.is_partial && shown.len() == RESOURCES_MAX);
     assert!(["r481", "r500", "r519"].iter().all(|id| shown.contains(id)));
 }
+
+/// Returns a cluster with further resources.
+fn cluster_with(resources: &str) -> Cluster {
+    let cluster = Cluster::new();
+    let text = WAITS.replace("</resources>", &format!("{resources}{VAULT}"));
+    std::fs::write(cluster.0.path().join("cib.xml"), text).unwrap();
+    cluster
+}
+
+/// Asserts that the first field with an error has this name.
+#[track_caller]
+fn assert_marked(html: &str, name: &str) {
+    let invalid = html.split('<').find(|tag| tag.contains("aria-invalid"));
+    assert!(invalid.is_some_and(|tag| tag.contains(&format!("name=\"{name}\""))), "{html}");
+}
+
+const TRIO: &str = r#"<group id="trio">
+  <primitive id="a" class="ocf" provider="pacemaker" type="Dummy"><operations>
+    <op id="m" name="monitor" interval="10s"/><op id="s" name="start" interval="0s"/>
+  </operations></primitive>
+  <primitive id="b" class="ocf" provider="pacemaker" type="Dummy"/>
+  <primitive id="c" class="ocf" provider="pacemaker" type="Dummy"/></group>"#;
+
+const BALANCER: &str = r#"<primitive id="lb" class="ocf" provider="systole" type="director">
+  <instance_attributes id="l"><nvpair id="l1" name="virtual" value="10.0.0.100:80"/>
+    <nvpair id="l2" name="server" value="10.0.0.1 10.0.0.2,weight=2,max=9,check=http:/a,weight=2"/>
+  </instance_attributes></primitive>"#;
+
+#[test]
+fn a_member_of_a_group_gets_any_position() {
+    let cluster = cluster_with(TRIO);
+    let order = |member, before| {
+        cluster
+            .submit("/forms/group-order?resource=trio", &[("member", member), ("before", before)])
+    };
+    assert_contains(&order("c", "a"), &["group add trio c --before", "~ group trio", ">Apply<"]);
+    assert_contains(&order("a", ""), &["group add trio a --after"]);
+    for (member, before) in [("a", "b"), ("a", "a"), ("c", ""), ("a", "vault")] {
+        assert_marked(&order(member, before), "before");
+    }
+    let fields = [("group", "trio"), ("before", "b")];
+    assert_contains(&cluster.submit("/forms/group?resource=vault", &fields), &["vault --before"]);
+    assert!(!cluster.submit("/forms/group?resource=vault", &fields).contains("~ group trio"));
+}
+
+#[test]
+fn an_error_marks_the_field_that_caused_it() {
+    let (cluster, target) = (cluster_with(TRIO), "/forms/operations?resource=a");
+    for (interval, new, marked) in [
+        ("10s", "start", "new.interval"),
+        ("20s", "start", "new.interval"),
+        ("soon", "", "op[m].interval"),
+    ] {
+        let fields = [("op[m].interval", interval), ("new.name", new), ("new.interval", "")];
+        assert_marked(&cluster.submit(target, &fields), marked);
+    }
+    let fields = [("other-utilization", "disks=2\ngpu=many")];
+    assert_marked(&cluster.submit("/forms/meta?resource=a", &fields), "other-utilization");
+}
+
+#[test]
+fn the_reaction_to_a_failure_is_edited() {
+    let (cluster, target) = (cluster_with(TRIO), "/forms/operations?resource=a");
+    assert_contains(&cluster.get(target), &["op[m].on-fail", "op[s].on-fail", "new.on-fail"]);
+    assert_contains(&cluster.submit(target, &[("op[m].on-fail", "block")]), &["on-fail=block"]);
+}
+
+#[test]
+fn a_plan_warns_of_a_meta_attribute_of_the_wrong_type() {
+    let cluster = cluster_with(TRIO);
+    for (name, wrong, right) in [
+        ("migration-threshold", "three", "INFINITY"),
+        ("failure-timeout", "soon", "500ms"),
+        ("is-managed", "maybe", "no"),
+        ("target-role", "Running", "stopped"),
+        ("clone-max", "-1", "2"),
+    ] {
+        for (target, prefix) in [
+            ("/forms/meta?resource=a", "m."),
+            ("/forms/clone?resource=trio", "m."),
+            ("/forms/resource-defaults", "value."),
+        ] {
+            for value in [wrong, right] {
+                let plan = cluster.submit(target, &[(&format!("{prefix}{name}"), value)]);
+                let warns = plan.contains(&format!("invalid {name} of"));
+                assert_eq!(warns, value == wrong, "{target} {name}={value}: {plan}");
+            }
+        }
+    }
+}
+
+#[test]
+fn a_new_weight_changes_nothing_else() {
+    let (cluster, target) = (cluster_with(BALANCER), "/forms/weight?director=lb&server=10.0.0.2");
+    let submit = |weight| cluster.submit(target, &[("weight", weight), ("_force", "true")]);
+    assert_contains(&submit("5"), &["10.0.0.1 10.0.0.2,max=9,weight=5,check=http:/a,weight=2"]);
+    assert_contains(&submit("2"), &["No value in the form was edited"]);
+    assert_marked(&submit("70000"), "weight");
+}
+
+#[test]
+fn a_resource_is_found_by_its_address_but_not_by_other_parameters() {
+    let cluster = cluster_with(BALANCER);
+    for (filter, is_found) in
+        [("10.0.0.100", true), ("10.0.0.2", true), ("10.0.0.3", false), ("http:/a", false)]
+    {
+        let html = cluster.get(&format!("/resources?q={filter}"));
+        assert_eq!(html.contains("/resources/lb"), is_found, "{filter}: {html}");
+    }
+}
+
+#[test]
+fn a_service_needs_fencing_and_a_whole_file_system() {
+    assert_contains(
+        &Cluster::new().get("/forms/service?agent=ocf:pacemaker:Dummy"),
+        &["not a fence agent"],
+    );
+    let cluster = cluster_with(r#"<primitive id="power-x" class="stonith" type="fence_example"/>"#);
+    let fields = [("group", "mail"), ("address.ip", "10.0.0.9"), ("storage.device", "/dev/sdb")];
+    assert_marked(&cluster.submit("/forms/service", &fields), "storage.directory");
+    assert_marked(&cluster.submit("/forms/service", &[("group", "vault")]), "group");
+}
+
+#[test]
+fn alerts_and_roles_send_only_their_edits() {
+    let cluster = Cluster::new();
+    std::fs::write(cluster.0.path().join("cib.xml"), include_str!("../cluster/tests.xml")).unwrap();
+    let target = "/forms/edit-alert?alert=chat";
+    let plan =
+        cluster.submit(target, &[("value.webhook_authorization", ""), ("meta.timeout", "9s")]);
+    assert_contains(&plan, &["pcs alert update chat meta timeout=9s"]);
+    let target = "/forms/edit-recipient?recipient=chat-room";
+    assert_contains(&cluster.submit(target, &[("own.value", "")]), &["No value in the form"]);
+    let target = "/forms/permissions?role=writer";
+    let plan = cluster.submit(target, &[("write", "web\r\ndb")]);
+    assert_contains(&plan, &["permission add writer write id db"]);
+    assert!(!plan.contains("permission delete"), "{plan}");
+    let plan = cluster.submit(target, &[("read", "web"), ("write", "")]);
+    assert_contains(&plan, &["permission add writer read id web", "permission delete write-web"]);
+}

@@ -137,7 +137,7 @@ pub(super) fn members(view: &View<'_>) -> Markup {
     ui::section(
         "members",
         heading,
-        &html! {},
+        &view.buttons(|context| super::buttons::order_button(context, view)),
         &ui::table(&["Resource", "State", "Node", "Why"], &rows),
     )
 }

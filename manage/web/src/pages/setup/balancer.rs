@@ -133,8 +133,9 @@ impl Draft {
             let properties = [("stonith-enabled".to_owned(), "false".to_owned())].into();
             actions.push(action::ClusterProperties { properties }.into());
         }
-        let cib = context.session.configuration();
-        if !cib.is_ok_and(|cib| admin::director::find(&cib, id).is_ok()) {
+        let cib = context.session.configuration().unwrap_or_else(|_| cib::edit::empty());
+        actions.extend(super::forms::stickiness(&cib));
+        if admin::director::find(&cib, id).is_err() {
             actions.push(balancers::create_action(&self.values)?.into());
         }
         Ok(Change { actions, force: false })

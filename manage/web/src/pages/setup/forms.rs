@@ -48,7 +48,14 @@ fn set_up(_: &mut Context, input: &Input) -> Result<Submission> {
         action::ClusterSetup { name, nodes: machines::names(&machines), ..Default::default() }
             .into(),
     );
+    actions.extend(stickiness(&cib::edit::empty()));
     Ok(Submission { actions, next: "/".to_owned() })
+}
+
+/// Returns the action that gives a new cluster its default stickiness, unless `cib` has one.
+pub(super) fn stickiness(cib: &cib::Element) -> Option<Action> {
+    let meta = pcs::defaults::missing_stickiness(cib)?.into();
+    Some(action::ResourceDefaults { meta }.into())
 }
 
 fn node_view(context: &mut Context) -> Result<FormView> {

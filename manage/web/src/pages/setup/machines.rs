@@ -104,6 +104,16 @@ pub(super) fn survey_one(values: &Values, taken: Vec<String>) -> Result<Machine>
     Ok(survey(&[Candidate::new(&host, OTHER, PASSWORD)?], values, taken, &[])?.swap_remove(0))
 }
 
+/// Returns the action that logs in to the machine in the field [`OTHER`] under its typed name. The
+/// machine may belong to another cluster.
+pub(super) fn log_in_as_typed(values: &Values) -> Result<Action> {
+    let candidate = Candidate::new(&values.required(OTHER)?, OTHER, PASSWORD)?;
+    let survey = HostSurvey::take(candidate.address, values.raw(PASSWORD))
+        .map_err(|error| candidate.refusal(&error, 1))?;
+    let machine = Machine { name: candidate.label, survey, password_field: PASSWORD.to_owned() };
+    Ok(machine.authenticate(values))
+}
+
 fn survey(
     candidates: &[Candidate],
     values: &Values,

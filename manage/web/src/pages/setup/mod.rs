@@ -1,6 +1,7 @@
 //! The pages of a host without a running cluster, the guided setups, and the addition of nodes.
 
 mod balancer;
+mod extensions;
 mod findings;
 mod forms;
 mod import;
@@ -22,4 +23,11 @@ pub(super) const ROUTES: &[Route] = &[
     Route::post(steps::IMPORT_PATH, import::submit),
 ];
 
-pub(super) const FORMS: &[Form] = &[forms::CLUSTER, forms::ADD_NODE];
+pub(super) const FORMS: &[Form] = &[
+    forms::CLUSTER,
+    forms::ADD_NODE,
+    extensions::REMOTE,
+    extensions::GUEST,
+    extensions::DEVICE,
+    extensions::LINK,
+];

@@ -16,6 +16,7 @@ pub(super) const COLOCATION: Form =
     Form { name: "colocation", view: colocation_view, submit: submit_colocation };
 pub(super) const ORDER: Form = Form { name: "order", view: order_view, submit: submit_order };
 pub(super) const SET: Form = Form { name: "set", view: set_view, submit: submit_set };
+pub(super) const TICKET: Form = Form { name: "ticket", view: ticket_view, submit: submit_ticket };
 
 /// Returns the page from which the form was opened, which also shows the new constraint.
 fn origin(context: &Context) -> (Section, String) {
@@ -214,4 +215,41 @@ fn submit_set(context: &mut Context, input: &Input) -> Result<Submission> {
         score => action::ColocationSet { sets, score: Some(score), ..Default::default() }.into(),
     };
     submission(context, action)
+}
+
+fn ticket_view(context: &mut Context) -> Result<FormView> {
+    let (status, cib) = (context.status()?, context.session.configuration()?);
+    let known = status.state.snapshot.tickets.iter().map(|one| one.id.clone()).collect();
+    let policies = [
+        ("stop", "Stop the resource"),
+        ("demote", "Demote the resource"),
+        ("fence", "Fence the nodes that run the resource"),
+        ("freeze", "Leave the resource as it is"),
+    ];
+    let fields = vec![
+        resource_field(&cib, "resource", "Resource").value(context.query.text("resource")),
+        Field::new("ticket", "Ticket", FieldKind::Suggestions(known))
+            .help("The name that it has in booth's configuration.")
+            .required(),
+        Field::new(
+            "o.loss-policy",
+            "If this site loses the ticket",
+            FieldKind::Radio(labelled(&policies)),
+        )
+        .value("stop"),
+        select("role", "The ticket is needed", &[("", "to run"), ("Promoted", "to be promoted")]),
+    ];
+    Ok(form(context, "Run only with a ticket", fields).introduction(
+        "One of several sites holds a ticket at a time. The resource runs only on that site.",
+    ))
+}
+
+fn submit_ticket(context: &mut Context, input: &Input) -> Result<Submission> {
+    let action = action::TicketDependency {
+        resource: existing(&context.session.configuration()?, input, "resource")?,
+        ticket: input.values.required("ticket")?,
+        role: input.values.optional("role"),
+        options: input.values.options("o.").into(),
+    };
+    submission(context, action.into())
 }

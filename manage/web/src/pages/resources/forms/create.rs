@@ -6,6 +6,7 @@ use pcs::agent::AgentName;
 use pcs::metadata::{AgentMetadata, AgentSource as _, Parameter};
 
 use super::fields::{self, FENCE_TARGETS};
+use super::groups;
 use super::target::{constrainable_ids, existing, ids_of_kind, submission};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
@@ -16,7 +17,8 @@ use crate::values::Options;
 
 pub(super) const FORM: Form = Form { name: "create", view, submit };
 
-fn agent(context: &Context) -> Result<(AgentName, AgentMetadata)> {
+/// Returns the agent that the query names.
+pub(super) fn agent(context: &Context) -> Result<(AgentName, AgentMetadata)> {
     let text = context.query.text("agent");
     let name = AgentName::parse(text)
         .ok_or_else(|| Failure::not_found(format!("\"{text}\" is not the name of an agent.")))?;
@@ -30,14 +32,8 @@ fn view(context: &mut Context) -> Result<FormView> {
     let (agent, metadata) = agent(context)?;
     let (cib, is_fencing) = (context.session.configuration()?, agent.is_stonith());
     let private = client::agent_files::private_parameters(&agent);
-    let field = |parameter: &Parameter| {
-        let field = fields::field("p.", parameter, private.contains(&parameter.name));
-        match &parameter.default {
-            _ if !parameter.required => field,
-            Some(default) if field.kind != FieldKind::Secret => field.value(default).required(),
-            _ => field.required(),
-        }
-    };
+    let field =
+        |parameter: &Parameter| fields::for_new("p.", parameter, private.contains(&parameter.name));
     let is_target = |one: &Parameter| FENCE_TARGETS.iter().any(|(name, _)| *name == one.name);
     let rank = |one: &Parameter| fields::common_rank(&one.name, is_fencing);
     let offered =
@@ -92,6 +88,7 @@ fn relation_fields(cib: &cib::Element) -> Vec<Field> {
         .help("Another resource that this one needs on its node, such as an IP address."),
         Field::new("group", "Group", FieldKind::Suggestions(ids_of_kind(cib, "group")))
             .help("An existing or new group. Its members run on one node and start in order."),
+        groups::position_field(cib),
     ]
 }
 
@@ -145,20 +142,23 @@ fn edited_operations(mut all: Vec<Operation>, input: &Input) -> Vec<Operation> {
 fn submit(context: &mut Context, input: &Input) -> Result<Submission> {
     let ((agent, metadata), values) = (agent(context)?, &input.values);
     let id = values.required("resource")?;
+    let (cib, group) = (context.session.configuration()?, values.optional("group"));
+    let before = groups::position(&cib, group.as_deref(), input)?;
     let mut actions = vec![
         action::ResourceCreate {
             resource: id.clone(),
             agent: agent.to_string(),
             parameters: values.options("p.").into(),
             operations: edited_operations(default_operations(&agent, &metadata), input),
-            group: values.optional("group"),
+            group,
+            before,
             disabled: values.flag("disabled"),
             ..Default::default()
         }
         .into(),
     ];
     if values.optional("after").is_some() {
-        let other = existing(&context.session.configuration()?, input, "after")?;
+        let other = existing(&cib, input, "after")?;
         actions.push(
             action::Colocation {
                 resource: id.clone(),

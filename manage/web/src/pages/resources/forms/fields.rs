@@ -77,6 +77,16 @@ pub(crate) fn field(prefix: &str, parameter: &Parameter, is_private: bool) -> Fi
     Field::new(format!("{prefix}{name}"), name, kind).help(help(parameter)).placeholder(placeholder)
 }
 
+/// Like [`field`], for a new resource. A required parameter gets its default as the value.
+pub(super) fn for_new(prefix: &str, parameter: &Parameter, is_private: bool) -> Field {
+    let field = field(prefix, parameter, is_private);
+    match &parameter.default {
+        _ if !parameter.required => field,
+        Some(default) if field.kind != FieldKind::Secret => field.value(default).required(),
+        _ => field.required(),
+    }
+}
+
 fn help(parameter: &Parameter) -> String {
     if let Some((_, help)) = FENCE_TARGETS.iter().find(|(name, _)| *name == parameter.name) {
         return (*help).to_owned();

@@ -3,10 +3,14 @@
 mod constraints;
 mod create;
 pub(crate) mod fields;
+mod groups;
 mod operations;
 mod placement;
+mod service;
 mod settings;
 mod target;
+
+pub(super) use service::begin as begin_service;
 
 use crate::form::Form;
 
@@ -18,9 +22,12 @@ pub(crate) const FORMS: &[Form] = &[
     placement::MOVE,
     placement::BAN,
     placement::CLONE,
-    placement::GROUP,
+    groups::ADD,
+    groups::ORDER,
+    service::FORM,
     constraints::LOCATION,
     constraints::COLOCATION,
     constraints::ORDER,
     constraints::SET,
+    constraints::TICKET,
 ];

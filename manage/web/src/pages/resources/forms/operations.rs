@@ -8,7 +8,7 @@ use pcs::metadata::AgentSource as _;
 use super::target::{Target, submission};
 use crate::context::Context;
 use crate::failure::{Failure, Result};
-use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, labelled};
+use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission, choices, labelled};
 use crate::pages::resources::operations::{configured, interval_ms, rank};
 use crate::values::Options;
 
@@ -27,12 +27,22 @@ fn title(operation: &Element) -> String {
     title
 }
 
+/// Returns the choice of the reaction to a failed operation.
+fn on_fail(name: String, label: &str) -> Field {
+    let mut all = labelled(&[("", "the default")]);
+    all.extend(choices(pcs::operations::ON_FAIL));
+    Field::new(name, label, FieldKind::Select(all))
+}
+
+const ON_FAIL_HELP: &str = "This is the option on-fail. By default the resource restarts; a failed \
+                            stop fences the node, or blocks the resource if fencing is off.";
+
 fn view(context: &mut Context) -> Result<FormView> {
     let target = Target::read_primitive(context)?;
     let mut form = target.form(format!("Operations of {}", target.id), Vec::new()).introduction(
         "Write times such as 10s or 2min. An operation that exceeds its timeout has failed.",
     );
-    let (mut timeouts, mut all) = (Vec::new(), Vec::new());
+    let (mut timeouts, mut reactions, mut all) = (Vec::new(), Vec::new(), Vec::new());
     let mut operations: Vec<&Element> = configured(&target.element).collect();
     operations.sort_by_key(|one| rank(one.get("name").unwrap_or_default()));
     for operation in operations {
@@ -41,11 +51,20 @@ fn view(context: &mut Context) -> Result<FormView> {
                 .value(operation.get(option).unwrap_or_default())
         };
         let timeout = |label: &str| field("timeout", label).placeholder("the cluster's default");
+        let reaction = |label: &str| {
+            on_fail(prefix(operation) + "on-fail", label)
+                .value(operation.get("on-fail").unwrap_or_default())
+        };
         if interval_ms(operation) > 0 {
-            let fields = vec![field("interval", "Interval").required(), timeout("Timeout")];
+            let fields = vec![
+                field("interval", "Interval").required(),
+                timeout("Timeout"),
+                reaction("After a failure").help(ON_FAIL_HELP),
+            ];
             form = form.group(Group::open(title(operation), fields));
         } else {
             timeouts.push(timeout(&title(operation)));
+            reactions.push(reaction(&format!("After a failed {}", title(operation))));
         }
         all.push((operation.id().unwrap_or_default().to_owned(), title(operation)));
     }
@@ -72,12 +91,14 @@ fn view(context: &mut Context) -> Result<FormView> {
             .help("Only a monitor needs one."),
         Field::text("new.timeout", "Timeout of the new operation"),
         Field::new("new.role", "Role", FieldKind::Select(labelled(&roles))),
+        on_fail("new.on-fail".to_owned(), "After a failure of the new operation"),
     ];
     let add = Group { is_folded: !all.is_empty(), ..Group::open("Add an operation", new) };
     let delete = (!all.is_empty())
         .then(|| Field::new("delete", "Operations to delete", FieldKind::Checks(all)));
     Ok(form
         .group(Group::open("Timeouts", timeouts))
+        .group(Group::folded("Failures of the other operations", reactions))
         .group(add)
         .group(Group::folded("Delete operations", Vec::from_iter(delete))))
 }

@@ -1,9 +1,9 @@
-//! The forms that move, ban, clone and group a resource.
+//! The forms that move, ban and clone a resource.
 
 use pengine::status::NodeStatus;
 
 use super::fields;
-use super::target::{Target, existing, ids_of_kind, submission};
+use super::target::{Target, submission};
 use crate::context::Context;
 use crate::failure::Result;
 use crate::form::{Field, FieldKind, Form, FormView, Group, Input, Submission};
@@ -13,7 +13,6 @@ use crate::ui::{self, State};
 pub(super) const MOVE: Form = Form { name: "move", view: move_view, submit: submit_move };
 pub(super) const BAN: Form = Form { name: "ban", view: ban_view, submit: submit_ban };
 pub(super) const CLONE: Form = Form { name: "clone", view: clone_view, submit: submit_clone };
-pub(super) const GROUP: Form = Form { name: "group", view: group_view, submit: submit_group };
 
 /// Pairs of a node's name and its label.
 type Nodes = Vec<(String, String)>;
@@ -127,44 +126,6 @@ fn submit_clone(context: &mut Context, input: &Input) -> Result<Submission> {
                 resource: id.to_owned(),
                 promotable,
                 meta: meta.into(),
-                ..Default::default()
-            }
-            .into(),
-        ],
-    )
-}
-
-fn group_view(context: &mut Context) -> Result<FormView> {
-    let target = Target::read(context)?;
-    let suggestions = |kind| FieldKind::Suggestions(ids_of_kind(&target.cib, kind));
-    let (title, field) = match target.element.name() {
-        "group" => (
-            format!("Add a member to {}", target.id),
-            Field::new("resources", "Resource", suggestions("primitive")),
-        ),
-        _ => (
-            format!("Add {} to a group", target.id),
-            Field::new("group", "Group", suggestions("group"))
-                .help("An existing group, or the name of a new one."),
-        ),
-    };
-    let introduction =
-        "The members of a group run on one node and start in order. A new member starts last.";
-    Ok(target.form(title, vec![field.required()]).introduction(introduction))
-}
-
-fn submit_group(context: &mut Context, input: &Input) -> Result<Submission> {
-    let Target { id, cib, element } = Target::read(context)?;
-    let (group, member) = match element.name() {
-        "group" => (id, existing(&cib, input, "resources")?),
-        _ => (input.values.required("group")?, id),
-    };
-    submission(
-        &group,
-        vec![
-            action::GroupAdd {
-                group: group.clone(),
-                resources: vec![member],
                 ..Default::default()
             }
             .into(),

@@ -49,10 +49,7 @@ impl Target {
 
 /// Returns actions whose result is shown on the page of a resource. Fails if there are none.
 pub(super) fn submission(id: &str, actions: Vec<Action>) -> Result<Submission> {
-    if actions.is_empty() {
-        return Err(Failure::new(FailureKind::Rejected, "No value in the form was edited."));
-    }
-    Ok(Submission { actions, next: url::resource(id) })
+    Submission::of_edits(actions, url::resource(id))
 }
 
 /// Returns the top-level resources.
