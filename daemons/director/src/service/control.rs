@@ -13,7 +13,7 @@ use nix::sys::socket::sockopt::PeerCredentials;
 use nix::unistd::Pid;
 use serde::{Deserialize, Serialize};
 
-use super::Server;
+use super::ServerReport;
 use crate::nftables::sanitize_name;
 
 /// The timeout of a request on the control socket. The load balancer process responds between two
@@ -39,7 +39,7 @@ pub(super) enum ControlRequest {
 pub(super) struct ControlResponse {
     /// The real servers.
     #[serde(default)]
-    pub(super) servers: Vec<Server>,
+    pub(super) servers: Vec<ServerReport>,
     /// The error message, if the request failed.
     #[serde(default)]
     pub(super) trouble: Option<String>,
@@ -104,7 +104,7 @@ fn exchange(mut stream: &UnixStream, request: &ControlRequest) -> io::Result<Con
 }
 
 /// Returns the real servers of a director on this host.
-pub fn status(id: &str) -> RequestOutcome<Vec<Server>> {
+pub fn status(id: &str) -> RequestOutcome<Vec<ServerReport>> {
     match send_request(id, &ControlRequest::Status) {
         RequestOutcome::Responded(answer) => RequestOutcome::Responded(answer.servers),
         RequestOutcome::Absent => RequestOutcome::Absent,

@@ -16,6 +16,7 @@ use tokio::time::MissedTickBehavior;
 use super::attributes::Attributes;
 use super::control::{ControlRequest, ControlResponse, socket};
 use super::handover::{Handover, Inherited};
+use super::report::ServerHistory;
 use super::{FIREWALL_REMEDY, Server, State, firewall_attribute};
 use crate::checks::{self, Checker};
 use crate::core::{
@@ -147,6 +148,7 @@ struct Director {
     /// The time and message of the last kernel update, if it failed.
     last_error: Option<(Instant, String)>,
     servers: BTreeMap<String, Server>,
+    history: ServerHistory,
     connections: BTreeMap<ServerAddress, u64>,
     attributes: Attributes,
     handover: Handover,
@@ -177,6 +179,7 @@ impl Director {
             table: Table::new(),
             last_error: None,
             servers: BTreeMap::new(),
+            history: ServerHistory::new(jiff::Timestamp::now().as_millisecond()),
             connections: BTreeMap::new(),
             attributes: Attributes::new(),
             handover,
@@ -208,6 +211,7 @@ impl Director {
             self.attributes.remove(Server::attribute(&self.id, gone));
         }
         self.servers.retain(|name, _| names.contains(name));
+        self.history.retain(|name| names.contains(name));
         self.is_changed = true;
     }
 
@@ -342,7 +346,7 @@ impl Director {
     fn record_change(&mut self, change: &Change) {
         self.is_changed = true;
         let why = match change.returns_in_ms {
-            Some(ms) => format!("{RETURNING} {}", time_as_text(Duration::from_millis(ms))),
+            Some(ms) => format!("{RETURNING} {}", local_time_after(Duration::from_millis(ms))),
             None => change.why.clone(),
         };
         let mut still_down = Vec::new();
@@ -388,6 +392,9 @@ impl Director {
                 State::Up => tracing::info!("director {id}: server {name} is up: {why}"),
                 State::Down => tracing::warn!("director {id}: server {name} is down: {why}"),
                 State::Unknown => {}
+            }
+            if matches!(former, Some(State::Up | State::Down)) {
+                self.history.note_change(name, self.now());
             }
             if former.is_some() || server.state == State::Down {
                 let attribute = Server::attribute(id, name);
@@ -534,7 +541,7 @@ impl Director {
                 let rates = self.kernel.rates(&self.settings);
                 let servers =
                     self.servers.values().map(|server| self.with_load(server, rates.as_ref()));
-                answer.servers = servers.collect();
+                answer.servers = servers.map(|one| self.history.report(one, self.now())).collect();
             }
             ControlRequest::Check => {
                 if !self.kernel.verify().await {
@@ -554,6 +561,7 @@ impl Director {
                 Ok(settings) => match self.kernel.change(&settings) {
                     Ok(()) => {
                         self.checker.reconfigure(&settings);
+                        self.note_drains(&settings);
                         self.settings = settings;
                         self.watch();
                         self.announce_new();
@@ -567,6 +575,17 @@ impl Director {
             }
         }
         answer
+    }
+
+    /// Records the servers that the new `settings` drain or enable.
+    fn note_drains(&mut self, settings: &Settings) {
+        let before: BTreeMap<String, bool> =
+            self.settings.servers.iter().map(|one| (one.name(), one.is_drained)).collect();
+        for server in &settings.servers {
+            if before.get(&server.name()).is_some_and(|was| *was != server.is_drained) {
+                self.history.note_drain(server.name(), now_as_text());
+            }
+        }
     }
 
     fn with_load(&self, server: &Server, rates: Option<&BTreeMap<ServerAddress, Rates>>) -> Server {
@@ -592,10 +611,11 @@ impl Director {
 }
 
 fn now_as_text() -> String {
-    time_as_text(Duration::ZERO)
+    jiff::Timestamp::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
-fn time_as_text(from_now: Duration) -> String {
+/// Formats a future time for people. It names the zone, because other hosts show the text.
+fn local_time_after(from_now: Duration) -> String {
     let time = jiff::Timestamp::now().checked_add(from_now).unwrap_or(jiff::Timestamp::MAX);
-    time.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
+    time.to_zoned(exec::local_zone()).strftime("%Y-%m-%d %H:%M:%S %Z").to_string()
 }

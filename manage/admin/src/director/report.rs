@@ -31,7 +31,7 @@ pub struct DirectorStatus {
     /// Problems that prevent clients from being served.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// The time at which the director was started on `node`.
+    /// The time at which the director was started on `node`, if it has reported that.
     #[serde(skip)]
     pub start_time: Option<Time>,
     /// `true` if the director itself has reported the servers. Otherwise their states come from node
@@ -58,7 +58,7 @@ pub struct ServerStatus {
     pub connections: Option<u64>,
     /// Connections and bytes per second.
     pub rates: Option<Rates>,
-    /// The time of the last change between up and down, in RFC 3339 format.
+    /// The time of the last change of `state`, in RFC 3339 format.
     pub since: Option<String>,
     /// The result of the last check.
     pub why: Option<String>,
@@ -97,6 +97,10 @@ impl DirectorReport {
     }
 }
 
+fn local_time(rfc_3339: &str) -> Option<String> {
+    Some(status::clock::local(rfc_3339.parse::<jiff::Timestamp>().ok()?.as_millisecond()))
+}
+
 fn text(director: &DirectorStatus) -> Vec<String> {
     let place = director.node.as_ref().map_or_else(|| "does not run".into(), |n| format!("on {n}"));
     let mut lines = vec![format!("{} ({}) {place}", director.id, director.virtuals.join(", "))];
@@ -115,7 +119,7 @@ fn text(director: &DirectorStatus) -> Vec<String> {
             row.connections.map_or_else(dash, |count| count.to_string()),
             row.rates.map_or_else(dash, |rates| rates.connections.to_string()),
             row.rates.map_or_else(dash, |rates| rates.bytes.to_string()),
-            row.since.clone().unwrap_or_else(dash),
+            row.since.as_deref().and_then(local_time).unwrap_or_else(dash),
             row.why.clone().unwrap_or_else(dash),
         ]
     });

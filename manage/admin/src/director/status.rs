@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use cib::Element;
 use director::core::{Check, Settings};
-use director::service::{self, Server, State};
+use director::service::{self, RECENT_MINUTES, Server, ServerReport, State};
 use pcs::director::{Director, directors};
 use status::time::Time;
 
@@ -16,6 +16,9 @@ use crate::{Result, Session};
 /// Extra time allowed for a load balancer's first health check of its servers. It covers clock skew
 /// and checks that exceed `timeout=`.
 const FIRST_CHECK_SLACK_MS: i128 = 10_000;
+
+/// The number of recent changes from which a server is shown as unsteady. One outage makes two.
+const UNSTEADY_CHANGES: usize = 3;
 
 /// Returns the load balancer with this ID.
 ///
@@ -68,7 +71,7 @@ fn director_status(
     cib: &Element,
     director: &Director,
     node: Option<String>,
-    reported: Option<Vec<Server>>,
+    reported: Option<Vec<ServerReport>>,
     is_live: bool,
 ) -> DirectorStatus {
     let id = &director.id;
@@ -76,7 +79,11 @@ fn director_status(
     let base = DirectorStatus {
         id: id.clone(),
         node,
-        start_time: start.map(|time| Time::from_unix_secs(time.as_second())),
+        start_time: reported
+            .iter()
+            .flatten()
+            .find_map(|one| one.director_start_ms)
+            .map(Time::from_unix_ms),
         has_responded: reported.is_some(),
         ..DirectorStatus::default()
     };
@@ -132,7 +139,7 @@ enum ServerStates {
     /// The director is not running.
     NotRunning,
     /// The states reported by the director itself.
-    Reported(Vec<Server>),
+    Reported(Vec<ServerReport>),
     /// The states derived from the director's node attributes. `servers` has those whose state has
     /// changed since the director started. All others are up, or listed in `unchecked`.
     FromAttributes { servers: Vec<Server>, unchecked: BTreeSet<String>, since: Option<String> },
@@ -153,7 +160,8 @@ fn server_status(
             (None, Some(State::Up), None, Some("it is not checked"))
         }
         ServerStates::Reported(servers) => {
-            (find(servers), Some(State::Unknown), None, Some("its first check is in progress"))
+            let own = servers.iter().find(|one| one.server.name == name);
+            (own.map(with_past), Some(State::Unknown), None, Some("its first check is in progress"))
         }
         ServerStates::FromAttributes { servers, unchecked, .. } if unchecked.contains(&name) => {
             (find(servers), Some(State::Unknown), None, Some("its first check is in progress"))
@@ -179,6 +187,22 @@ fn server_status(
         why: reported.map(|reported| reported.why).or(why.map(str::to_owned)),
         is_drained: server.is_drained,
     }
+}
+
+/// Adds a server's last drain to the time of its state, and its recent changes to the reason.
+fn with_past(report: &ServerReport) -> Server {
+    let mut server = report.server.clone();
+    if let Some(time) = report.drain_time.as_ref().filter(|_| server.state != State::Down) {
+        // Both times are in UTC and have one format, so they sort as text.
+        server.since = server.since.max(time.clone());
+    }
+    if report.recent_changes >= UNSTEADY_CHANGES {
+        server.why.push_str(&format!(
+            "; it has changed between up and down {} times in {RECENT_MINUTES} minutes",
+            report.recent_changes
+        ));
+    }
+    server
 }
 
 fn node_states<'a>(cib: &'a Element, node: &str) -> impl Iterator<Item = &'a Element> {
@@ -226,11 +250,32 @@ fn attributes(cib: &Element, node: &str, id: &str) -> Vec<Server> {
         .collect()
 }
 
-/// Returns the time at which the load balancer resource `id` was started on a node.
+/// Returns the time at which the load balancer resource `id` was started or reloaded on a node.
 fn start_time(cib: &Element, node: &str, id: &str) -> Option<jiff::Timestamp> {
     let mut histories = node_states(cib, node).flat_map(Element::descendants);
     let history = histories.find(|e| e.name() == "lrm_resource" && e.id() == Some(id))?;
     let start = history.children().find(|operation| operation.get("operation") == Some("start"))?;
     let seconds = start.get("last-rc-change")?.parse().ok()?;
     jiff::Timestamp::from_second(seconds).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_server_shows_its_last_drain_and_that_it_keeps_changing() {
+        let shown = |state: &str, recent_changes: usize| {
+            let report = serde_json::json!({"name": "a", "state": state, "why": "checked",
+                "since": "2026-01-01T00:00:00Z", "drain_time": "2026-01-02T00:00:00Z",
+                "recent_changes": recent_changes});
+            let Server { since, why, .. } = with_past(&serde_json::from_value(report).unwrap());
+            format!("{since} {why}")
+        };
+        assert_eq!(shown("up", 2), "2026-01-02T00:00:00Z checked");
+        assert_eq!(
+            shown("down", 5),
+            "2026-01-01T00:00:00Z checked; it has changed between up and down 5 times in 15 minutes"
+        );
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::mpsc;
 use std::time::Duration;
 
-use director::service::{self, RequestOutcome, Server};
+use director::service::{self, RequestOutcome, ServerReport};
 use pcs::cluster::protocol::Request;
 use status::live::LiveInfo;
 
@@ -15,7 +15,7 @@ use crate::hosts::RemoteHost;
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The servers of load balancers, by the ID of the load balancer.
-type Servers = BTreeMap<String, Vec<Server>>;
+type Servers = BTreeMap<String, Vec<ServerReport>>;
 
 /// Returns the servers of those among the given load balancers that run on this host and respond.
 pub fn local_servers(ids: &[String]) -> Servers {
