@@ -9,11 +9,11 @@ use model::group::DeviceCount;
 use model::quorum_device::DeviceVote;
 use model::{ExitCode, NodeId, Paths};
 use pcs::cluster::protocol::{JoinState, QuorumState};
-use status::live::LiveInfo;
+use status::live::{LiveInfo, Wait};
 use status::problem::ProblemKind;
 use tonic::Streaming;
 use tonic::transport::Channel;
-use wire::tools::action::{Kind, Leave, Reload};
+use wire::tools::action::{Kind, Leave, Reload, WaitIdle};
 use wire::tools::cluster_client::ClusterClient;
 use wire::tools::{Action, Caller, Change, InfoRequest, Json, Outcome, QueryRequest, WatchRequest};
 
@@ -22,6 +22,9 @@ use crate::error::RequestError;
 /// The request timeout. The node daemon responds from memory, so a longer delay means that it
 /// hangs.
 const INFO_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// The time for which a node that leaves waits for the DC to name its obstacles.
+const DC_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The maximum number of retries while the cluster has no DC. Such gaps are brief, so the limit is
 /// generous.
@@ -124,12 +127,50 @@ pub(crate) async fn join_state(paths: &Paths, user: &str) -> JoinState {
         Ok::<_, RequestError>((info, section(&socket, "status").await?))
     };
     match known.await {
-        Ok((info, status)) => compute_join_state(&info, &status),
+        Ok((mut info, status)) => {
+            if info.leaving
+                && let Some(waits) = waits_of_dc(&socket, user).await
+            {
+                info.set_waits(waits);
+            }
+            compute_join_state(&info, &status)
+        }
         Err(error) => {
             let (waiting_for, features) = (Some(error.to_string()), model::feature::announced());
             JoinState { online: false, pending: false, leaving: false, waiting_for, features }
         }
     }
+}
+
+/// Returns the conditions that the DC is waiting for, or `None` if it names none in time.
+async fn waits_of_dc(socket: &Path, user: &str) -> Option<Vec<Wait>> {
+    let ask = async {
+        let action =
+            Action { caller: caller(user), kind: Some(Kind::WaitIdle(WaitIdle { timeout_ms: 0 })) };
+        let outcome = connect(socket).await.ok()?.act(action).await.ok()?;
+        Wait::list_from_xml(&outcome.into_inner().xml)
+    };
+    tokio::time::timeout(DC_TIMEOUT, ask).await.ok()?
+}
+
+/// Returns the condition that best explains why this node has not left yet.
+fn leave_obstacle(info: &LiveInfo) -> Option<String> {
+    use ProblemKind::{
+        FencingBlocked, FencingInProgress, LeaveBlocked, NodeUnresponsive, OrderCycle,
+        SchedulerFailed, SlowOperation,
+    };
+    let kinds = [
+        LeaveBlocked,
+        SchedulerFailed,
+        OrderCycle,
+        FencingBlocked,
+        FencingInProgress,
+        NodeUnresponsive,
+        SlowOperation,
+    ];
+    let of_kind = |kind| info.waits.iter().find(|wait| wait.problem.kind == kind);
+    let wait = kinds.into_iter().find_map(of_kind).filter(|_| info.leaving)?;
+    Some(wait.problem.to_string())
 }
 
 /// Computes the join state. As in the status output, a node is online once the DC has accepted it
@@ -146,7 +187,10 @@ fn compute_join_state(info: &LiveInfo, status: &Element) -> JoinState {
     } else {
         let executor =
             (!info.executor_connected).then(|| "its executor is not connected".to_owned());
-        log_obstacle(info).or_else(|| info.waiting.first().cloned()).or(executor)
+        log_obstacle(info)
+            .or_else(|| leave_obstacle(info))
+            .or_else(|| info.waiting.first().cloned())
+            .or(executor)
     };
     let (leaving, features) = (info.leaving, info.features.clone());
     JoinState { online, pending: !online && !leaving, leaving, waiting_for, features }
@@ -331,6 +375,21 @@ mod tests {
         info.problems.push(blocked.with_remedy(Remedy::manual("Open the port")));
         let expected = "a DC is being elected; no connection to b. Open the port";
         assert_eq!(waiting_for(&info).as_deref(), Some(expected));
+    }
+
+    #[test]
+    fn a_node_that_leaves_names_the_operation_that_it_waits_for() {
+        let wait = |kind, text: &'static str| Wait {
+            problem: Problem::new(kind, Severity::Notice, Subject::Cluster, text),
+            ..Wait::untyped("")
+        };
+        let mut info = LiveInfo { leaving: true, ..live(&[("a", true)]) };
+        info.set_waits(vec![
+            wait(ProblemKind::NodeLeaving, "a is leaving"),
+            wait(ProblemKind::SlowOperation, "stop of db is running"),
+        ]);
+        let state = compute_join_state(&info, &cib::parse("<status/>").unwrap());
+        assert_eq!(state.waiting_for.as_deref(), Some("stop of db is running"));
     }
 
     #[test]

@@ -312,6 +312,9 @@ impl fmt::Display for LateNode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let name = self.name.as_deref().unwrap_or("this node");
         write!(f, "waiting timeout: {name} is not online yet")?;
-        self.waiting_for.iter().try_for_each(|reason| write!(f, ", it waits: {reason}"))
+        match &self.waiting_for {
+            Some(reason) => write!(f, ", it waits: {reason}"),
+            None => f.write_str(", and reports no reason; run 'pcs status' there"),
+        }
     }
 }

@@ -72,7 +72,13 @@ impl Session {
                         joined.push(node);
                     }
                     Ok(Err(node)) => late.push(node),
-                    Err(name) => unmoved.push(name),
+                    Err(host) => {
+                        // The other nodes may wait for this one until the timeout.
+                        if !polls.is_empty() {
+                            self.notify(HostProgress::HasPacemaker { host: host.clone() });
+                        }
+                        unmoved.push(host);
+                    }
                 }
             }
         })?;

@@ -93,6 +93,10 @@ pub enum HostProgress {
         host: Option<String>,
         waiting_for: Option<String>,
     },
+    /// A started host cannot join, while the session still waits for others.
+    HasPacemaker {
+        host: String,
+    },
     StoppingHere,
     StillStoppingHere {
         waiting_for: Option<String>,
@@ -183,7 +187,10 @@ impl fmt::Display for HostProgress {
                 write!(f, "No addresses specified for host '{host}', using '{address}'")
             }
             Self::Succeeded { host, action } => write!(f, "{host}: {}", action.success_text()),
-            Self::Pending { host, waiting_for: None } => write!(f, "{host}: not done yet..."),
+            Self::Pending { host, waiting_for: None } => write!(
+                f,
+                "{host}: not done yet (its pcsd has not finished the request; 'pcs status' there may show why)..."
+            ),
             Self::Pending { host, waiting_for: Some(reason) } => {
                 write!(f, "{host}: not done yet ({reason})...")
             }
@@ -232,6 +239,11 @@ impl fmt::Display for HostProgress {
                 }
                 waiting_for.iter().try_for_each(|reason| write!(f, ", but it waits: {reason}"))
             }
+            Self::HasPacemaker { host } => write!(
+                f,
+                "Warning: {host} cannot join, because it still has Pacemaker. There, run 'systemctl \
+                 stop pacemaker corosync' and install Systole"
+            ),
             Self::StoppingHere => f.write_str("Stopping Cluster (pacemaker)..."),
             Self::StillStoppingHere { waiting_for } => {
                 let reason = waiting_for.as_deref().unwrap_or("resources are being stopped");
