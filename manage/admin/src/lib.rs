@@ -81,6 +81,7 @@ pub mod quorum;
 mod replicas;
 pub mod resource;
 mod sbd_mode;
+pub mod sentence;
 mod session;
 pub mod status;
 pub mod undo;

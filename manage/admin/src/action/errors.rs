@@ -15,6 +15,7 @@ use crate::director::{AddressConflict, DirectorError};
 use crate::hosts::{AuthFailure, HostsError};
 use crate::import::{ImportError, remarks_text};
 use crate::resource::ResourceError;
+use crate::sentence::capitalised;
 use action::Action;
 
 impl Error {
@@ -265,9 +266,4 @@ fn report_text(report: &Report) -> String {
 fn without_log_prefix(line: &str) -> &str {
     let marks = ["ocf-exit-reason:", "ERROR: "];
     marks.iter().find_map(|mark| line.split_once(mark)).map_or(line, |(_, message)| message)
-}
-
-fn capitalised(text: &str) -> String {
-    let mut characters = text.chars();
-    characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
 }

@@ -116,20 +116,17 @@ fn validate(address: &str, servers: &[String], options: &Options) -> Result<()> 
     parameters.insert("virtual".to_owned(), address.to_owned());
     parameters.insert("server".to_owned(), servers.join(" "));
     let Err(error) = Settings::parse(&parameters) else { return Ok(()) };
-    let (parameter, mut message) = match &error {
+    let (parameter, message) = match &error {
         SettingsError::Invalid { parameter, reason, .. } => (*parameter, reason.clone()),
         SettingsError::UnknownChoice { parameter, .. } => (*parameter, error.to_string()),
         _ => ("forward", error.to_string()),
     };
-    if let Some(first) = message.get_mut(..1) {
-        first.make_ascii_uppercase();
-    }
     let field = match parameter {
         "virtual" => "addresses",
         "server" => "servers",
         other => other,
     };
-    Err(Failure::field(field, message))
+    Err(Failure::field(field, admin::sentence::capitalised(&message)))
 }
 
 #[cfg(test)]
