@@ -39,6 +39,22 @@ impl<'a> Scope<'a> {
         self.resources.iter().any(|id| holds(resource, id)).then_some(self)
     }
 
+    /// Returns `resource` if it is selected, or else its outermost descendants that are. Inactive
+    /// instances of a clone come last.
+    pub fn selected(self, resource: &ResourceStatus) -> Vec<&ResourceStatus> {
+        let Some(inner) = self.within(resource) else { return Vec::new() };
+        if inner.resources.is_empty() {
+            return vec![resource];
+        }
+        let mut parts: Vec<_> =
+            resource.children.iter().flat_map(|one| self.selected(one)).collect();
+        parts.retain(|part| self.has_top_level(part));
+        if resource.kind != ResourceKind::Group {
+            parts.sort_by_key(|part| !part.active);
+        }
+        parts
+    }
+
     /// Returns a resource's description if descriptions are enabled. Clone instances use the
     /// description of the cloned resource.
     pub fn description(&self, resource: &ResourceStatus) -> Option<&'a str> {

@@ -96,6 +96,12 @@ pub struct MemberView<'a> {
     away_time: Option<Time>,
 }
 
+impl MemberView<'_> {
+    pub fn name(&self) -> &str {
+        &self.node.name
+    }
+}
+
 impl Serialize for ClusterStatus {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let state = &self.state;

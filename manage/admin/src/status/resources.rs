@@ -21,7 +21,8 @@ pub struct ResourceFilter {
     pub active_only: bool,
 }
 
-/// The top-level resources that match a [`ResourceFilter`].
+/// The resources that match a filter: the top-level ones, or those with the requested ID. A
+/// resource in a clone or bundle has an entry for each instance.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResourceList<'a> {
     pub resources: Vec<&'a ResourceStatus>,
@@ -67,7 +68,7 @@ impl ClusterState {
         {
             let own = status_text::resource_lines(resource, status, scope);
             if !own.is_empty() {
-                resources.push(resource);
+                resources.extend(scope.selected(resource));
                 lines.extend(own);
             }
         }

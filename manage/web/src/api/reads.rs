@@ -31,7 +31,9 @@ use crate::reply::Reply;
 fn read_failure(error: Error) -> Failure {
     let (kind, field) = match &error {
         Error::Explain(
-            ExplainError::UnknownResource { .. } | ExplainError::UnknownAtTime { .. },
+            ExplainError::UnknownResource { .. }
+            | ExplainError::Ignored { .. }
+            | ExplainError::UnknownAtTime { .. },
         )
         | Error::Explain(ExplainError::NoDecision { .. } | ExplainError::UnknownNode(_))
         | Error::Director(DirectorError::Unknown { .. })
@@ -106,7 +108,7 @@ pub(super) fn health(context: &mut Context) -> Result<Reply> {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct NodeList<'a> {
     /// The nodes as the scheduler sees them.
-    pacemaker: &'a [NodeStatus],
+    pacemaker: Vec<&'a NodeStatus>,
     /// The nodes of corosync.conf, with their membership.
     corosync: Vec<MemberView<'a>>,
     /// The remote nodes, guest nodes and bundle nodes, with their connections.
@@ -114,12 +116,30 @@ pub(super) struct NodeList<'a> {
 }
 
 pub(super) fn nodes(context: &mut Context) -> Result<Reply> {
+    node_list(context, None)
+}
+
+pub(super) fn node(context: &mut Context) -> Result<Reply> {
+    let name = context.path.raw("name").to_owned();
+    node_list(context, Some(&name))
+}
+
+/// Lists the node called `name`, or all nodes.
+fn node_list(context: &mut Context, name: Option<&str>) -> Result<Reply> {
     Query::new(context, &[])?;
     let mut state = context.session.state(&StatusRequest::default())?;
     mask_attributes(&mut state);
-    let corosync = state.live.as_ref().map(admin::status::members).unwrap_or_default();
-    let remote_nodes = state.remote_nodes();
-    json(&NodeList { pacemaker: &state.snapshot.status.nodes, corosync, remote_nodes })
+    let is_wanted = |other: &str| name.is_none_or(|name| name == other);
+    let pacemaker: Vec<_> =
+        state.snapshot.status.nodes.iter().filter(|one| is_wanted(&one.name)).collect();
+    let mut corosync = state.live.as_ref().map(admin::status::members).unwrap_or_default();
+    corosync.retain(|one| is_wanted(one.name()));
+    let mut remote_nodes = state.remote_nodes();
+    remote_nodes.retain(|one| is_wanted(&one.name));
+    match name.filter(|_| pacemaker.is_empty() && corosync.is_empty()) {
+        Some(name) => Err(Failure::not_found(format!("There is no node '{name}'."))),
+        None => json(&NodeList { pacemaker, corosync, remote_nodes }),
+    }
 }
 
 pub(super) const RESOURCES: &[Parameter] = &[

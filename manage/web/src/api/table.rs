@@ -37,6 +37,8 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
         .summary("Lists the current problems, most urgent first."),
     Endpoint::get::<NodeList<'_>>(v1!("nodes"), "listNodes", reads::nodes)
         .summary("Lists the nodes, as `pcs status nodes both` does."),
+    Endpoint::get::<NodeList<'_>>(v1!("nodes/{name}"), "getNode", reads::node)
+        .summary("Returns the lists of `nodes` with only this node."),
     Endpoint::get::<ResourceList<'_>>(v1!("resources"), "listResources", reads::resources)
         .summary("Lists the resources with their state, as `pcs status resources` does.")
         .query(reads::RESOURCES),

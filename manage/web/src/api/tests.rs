@@ -81,9 +81,39 @@ fn reads_succeed_and_show_no_secret() {
 }
 
 #[test]
+fn a_path_returns_what_it_names_and_not_its_parent() {
+    let api = Api::new();
+    let primitive = |id| format!("<primitive id='{id}' class='ocf' provider='p' type='Dummy'/>");
+    let [a, b, c, d] = ["a", "b", "c", "d"].map(primitive);
+    let more = format!(
+        "<group id='g'>{a}{b}</group><clone id='cl'>{c}</clone><bundle id='box'>\
+         <podman image='i'/><network control-port='3124'/>{d}</bundle></resources>"
+    );
+    let cib =
+        CIB.replace("</resources>", &more).replace("</nodes>", "<node id='2' uname='n2'/></nodes>");
+    std::fs::write(api.0.path().join("cib.xml"), cib).unwrap();
+    let list = |path: &str, list: &str, key: &str| -> Vec<Value> {
+        api.get(path).body[list].as_array().unwrap().iter().map(|one| one[key].clone()).collect()
+    };
+    for (id, expected) in [
+        ("b", &["b"][..]),
+        ("g", &["g"]),
+        ("cl", &["cl"]),
+        ("c", &["c:0", "c:1"]),
+        ("box", &["box"]),
+        ("d", &["d:0"]),
+    ] {
+        assert_eq!(list(&format!("resources/{id}"), "resources", "id"), expected);
+    }
+    assert_eq!(list("nodes/n1", "pacemaker", "name"), ["n1"]);
+    assert_eq!(list("nodes", "pacemaker", "name"), ["n1", "n2"]);
+}
+
+#[test]
 fn unknown_names_and_bad_queries_name_their_field() {
     let api = Api::new();
     for (path, status, field) in [
+        ("nodes/none", 404, None),
         ("resources/none", 404, None),
         ("resources/none/configuration", 404, None),
         ("resources/none/explanation", 404, None),
