@@ -34,7 +34,7 @@ Resource: IP, started on ser1
     ser2: 30
        +30  location constraint location-IP-ser2-30
   Chosen: ser1, by 70 over ser2
-  The cluster does nothing: it is where it should be
+  The cluster does nothing
   Operations: start 1500ms of 20s
 "
     );
@@ -54,13 +54,77 @@ Resource: IP, started on ser1
       +100  resource-stickiness: it runs here
   Chosen: ser2, as no other node can take it
   To be done:
-    Move (ser1 -> ser2), because: ser1 is in standby
+    Move (ser1 -> ser2)
   Operations: start 1500ms of 20s
 "
     );
     home.assert_silent(&["resource disable IP"]);
     let text = home.pcs("resource explain IP");
     assert!(text.contains("Stop (ser1), because: it is disabled (target-role=Stopped)"), "{text}");
+}
+
+/// Returns what `pcs resource explain` prints on a wide terminal.
+fn on_a_terminal(home: &TestDir, arguments: &str) -> String {
+    let pcs = format!("NO_COLOR=1 {} pcs -f cib.xml", crate::program::path());
+    let line = format!(
+        "script -qec 'stty cols 300 rows 50; {pcs} resource explain {arguments}' /dev/null </dev/null"
+    );
+    home.shell(&line).replace('\r', "")
+}
+
+const NOT_SHOWN: &str = "Not shown: scores, operations and events (--full)\n";
+
+#[test]
+fn a_terminal_gets_the_answer_and_the_rest_on_request() {
+    let home = running();
+    let answer = "IP runs on ser1, where it should be\n  Chosen: ser1, by 70 over ser2\n";
+    assert_eq!(on_a_terminal(&home, "IP"), format!("{answer}{NOT_SHOWN}"));
+    let piped = home.pcs("resource explain IP");
+    assert_eq!(on_a_terminal(&home, "IP --full"), piped);
+    assert_eq!(home.pcs("resource explain IP --full"), piped);
+    assert!(on_a_terminal(&home, "IP --node ser2").contains("+30  location"));
+    assert_eq!(on_a_terminal(&home, ""), "IP runs on ser1, where it should be\n");
+}
+
+#[test]
+fn the_answer_for_a_group_or_a_clone_names_its_cause_once() {
+    let home = running();
+    for (id, number) in [("a", 2), ("b", 3)] {
+        home.pcs(&format!("resource create {id} ocf:test:Address ip=10.0.0.{number} --group g"));
+    }
+    home.pcs("constraint colocation add g with IP id=beside");
+    home.assert_silent(&["resource disable IP"]);
+    let answer = "a is stopped because it needs IP (by colocation constraint beside). IP is to be stopped on ser1: it is disabled
+  The same applies to b
+  To change that: pcs resource enable IP  # Let it start
+";
+    assert_eq!(on_a_terminal(&home, "g"), format!("{answer}{NOT_SHOWN}"));
+    let home = running();
+    home.assert_silent(&["resource clone IP", "node standby ser2"]);
+    let answer = "IP-clone is to run on ser1
+  ser2 has no instance: it is in standby
+    To change that: pcs node unstandby ser2  # End the standby
+";
+    assert_eq!(on_a_terminal(&home, "IP-clone"), format!("{answer}{NOT_SHOWN}"));
+}
+
+#[test]
+fn an_obstacle_is_not_given_as_the_reason_for_a_start() {
+    let home = running();
+    home.pcs("resource create new ocf:test:Address ip=10.0.0.2");
+    home.pcs("resource disable IP");
+    home.pcs("constraint order IP then new");
+    let text = home.pcs("resource explain new");
+    assert!(text.contains("), but that is not possible now, because: the start of IP"), "{text}");
+}
+
+#[test]
+fn a_connection_with_the_name_of_a_cluster_node_is_ignored_and_not_missing() {
+    let home = running();
+    let connection = "<primitive id='ser2' class='ocf' provider='pacemaker' type='remote'/>";
+    home.set_cib(&home.document().replace("</resources>", &format!("{connection}</resources>")));
+    let text = home.pcs("resource explain ser2");
+    assert!(text.contains("ignores it: 'ser2' is the name of a cluster node"), "{text}");
 }
 
 #[test]

@@ -104,25 +104,36 @@ impl CloneSummary {
         })
     }
 
-    pub fn lines(&self) -> Vec<String> {
+    /// Names the nodes of the instances.
+    pub fn headline(&self) -> String {
         let with_host = |node: &String| match self.hosts.get(node) {
             Some(host) => format!("{node} (on {host})"),
             None => node.clone(),
         };
         let nodes: Vec<String> = self.nodes.iter().map(with_host).collect();
-        let mut lines = vec![match nodes.as_slice() {
+        match nodes.as_slice() {
             [] => format!("{} will not run on any node", self.id),
             nodes => format!("{} is to run on {}", self.id, nodes.join(", ")),
-        }];
+        }
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        let mut lines = vec![self.headline()];
         let mut add = |text: &str, remedies: &[Remedy]| {
             lines.push(format!("  {text}"));
             lines.extend(remedy_lines(remedies).into_iter().map(|line| format!("  {line}")));
         };
-        for MissingInstance { node, reason, remedies } in &self.without_instance {
-            add(&format!("{node} has no instance: {reason}"), remedies);
+        for missing in &self.without_instance {
+            add(&missing.to_string(), &missing.remedies);
         }
         self.promotion.iter().for_each(|promotion| add(&promotion.text, &promotion.remedies));
         lines
+    }
+}
+
+impl std::fmt::Display for MissingInstance {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} has no instance: {}", self.node, self.reason)
     }
 }
 

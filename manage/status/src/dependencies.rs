@@ -2,11 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cib::Element;
 use model::{Score, base_id};
-use pengine::explain::{Explanation, InactionReason, NodeScoreBreakdown};
+use pengine::explain::{Cause, Explanation, InactionReason, NodeScoreBreakdown};
 use pengine::{ActionCause, PlannedAction};
 
 use crate::explain_text::partner;
+use crate::indexed_cib::IndexedCib;
+use crate::no_node::is_left_on_absent_guest;
+use crate::remedies::family;
 
 /// An index of the resources that will not run and of those that move. Each name that a constraint
 /// can use, such as a group's ID, maps to the first such resource that it covers.
@@ -65,6 +69,57 @@ impl<'a> Dependencies<'a> {
     }
 }
 
+/// Names the groups and constraints that tie `subject` to the resources of its blocking `chain`.
+pub(crate) fn relations(
+    subject: &Explanation,
+    chain: &[&Explanation],
+    cib: &IndexedCib<'_>,
+) -> Vec<String> {
+    let dependents = std::iter::once(subject).chain(chain.iter().copied());
+    let mut names: Vec<String> =
+        dependents.zip(chain).filter_map(|(one, needed)| relation(one, needed, cib)).collect();
+    names.dedup();
+    names
+}
+
+/// Names the group or the constraint by which `dependent` needs `needed`, if there is one.
+fn relation(dependent: &Explanation, needed: &Explanation, cib: &IndexedCib<'_>) -> Option<String> {
+    let is_needed = |id: &str| family(needed).any(|own| own == base_id(id));
+    let group = || {
+        let parent = dependent.inside.first().filter(|id| needed.inside.first() == Some(id))?;
+        let id = cib.element(base_id(parent)).filter(|one| one.name() == "group")?.id()?;
+        Some(format!("group {id}"))
+    };
+    let colocation = || {
+        let parts = dependent.nodes.iter().flat_map(|account| &account.contributions);
+        parts.filter(|part| part.score.forbids()).find_map(|part| match &part.cause {
+            Cause::Colocation { constraint, with } if is_needed(with) => {
+                Some(format!("colocation constraint {constraint}"))
+            }
+            _ => None,
+        })
+    };
+    let order = || {
+        let names = |order: &Element, one: &Explanation| {
+            let mut ids = order.descendants().filter(|one| one.name() == "resource_ref");
+            ids.any(|member| family(one).any(|id| member.id() == Some(id)))
+        };
+        let plain = family(dependent).flat_map(|id| cib.orders_before(id));
+        let plain = plain.filter(|order| order.get("first").is_some_and(is_needed));
+        // An order of sets has no `then`.
+        let sets = cib.orders_before("").iter();
+        let sets = sets.filter(|order| names(order, dependent) && names(order, needed));
+        let order = plain.chain(sets).find(|order| is_mandatory(order))?;
+        Some(format!("order constraint {}", order.id()?))
+    };
+    group().or_else(colocation).or_else(order)
+}
+
+/// Returns `true` if an order constraint keeps its second action from running without the first.
+pub(crate) fn is_mandatory(order: &Element) -> bool {
+    order.get("kind").is_none_or(|kind| kind == "Mandatory") && order.get("score") != Some("0")
+}
+
 /// Follows `next` from `subject` until it ends or repeats a resource.
 fn chain<'a>(
     subject: &Explanation,
@@ -84,6 +139,9 @@ pub(crate) fn departure(subject: &Explanation) -> Option<&NodeScoreBreakdown> {
 
 /// Returns the dependency that prevents this resource from running, if any.
 fn depends_on(explanation: &Explanation) -> Option<&str> {
+    if is_left_on_absent_guest(explanation) {
+        return None;
+    }
     let is_obstacle = |action: &&PlannedAction| action.blocked || !explanation.will_run();
     let blocker = match &explanation.still {
         Some(InactionReason::Waiting { cause, .. }) => cause.as_ref(),

@@ -13,11 +13,13 @@ use crate::remedies::ConstraintOrigin;
 
 /// Formats the explanation of a resource's placement.
 ///
-/// If `node` is given, only that node's scores are shown. Each action is shown with its `reason`.
+/// If `node` is given, only that node's scores are shown. A reason that stands in `verdict`, which
+/// precedes these lines, is not repeated.
 pub fn lines(
     explanation: &Explanation,
     pending: Option<&PendingOperation>,
     node: Option<&str>,
+    verdict: &str,
 ) -> Vec<String> {
     let mut lines = vec![heading(explanation, pending)];
     let shown: Vec<&NodeScoreBreakdown> =
@@ -65,13 +67,21 @@ pub fn lines(
     lines.extend(choice_reason(explanation).map(|text| format!("  Chosen: {text}")));
     if explanation.actions.is_empty() {
         if let (Some(why), None) = (&explanation.still, pending) {
-            lines
-                .push(format!("  The cluster does nothing: {}", inaction_reason(why, explanation)));
+            let reason = inaction_reason(why, explanation);
+            let is_shown = match why {
+                InactionReason::InPlace => true,
+                InactionReason::NoNode if node.is_none() => true,
+                _ => verdict.contains(&reason) || lines.iter().any(|line| line.ends_with(&reason)),
+            };
+            let reason = if is_shown { String::new() } else { format!(": {reason}") };
+            lines.push(format!("  The cluster does nothing{reason}"));
         }
     } else {
         lines.push("  To be done:".to_owned());
         for action in &explanation.actions {
-            lines.push(format!("    {}", action_line(action)));
+            let reason = action.reason.clone().filter(|reason| !verdict.contains(reason));
+            let action = PlannedAction { reason, ..action.clone() };
+            lines.push(format!("    {}", action_line(&action)));
         }
     }
     lines
@@ -492,16 +502,30 @@ fn promotion_reason(promotion: &Promotion) -> String {
     format!("its promotion score is {}{why}", promotion.score)
 }
 
+/// Returns `true` if the reason of an action is what prevents it, and not what calls for it. The
+/// scheduler has one field for both.
+pub(crate) fn is_prevented_by_reason(action: &PlannedAction) -> bool {
+    use ActionCause::{Colocation, NoQuorum, QuorumFreeze, Unrunnable};
+    action.blocked
+        && !matches!(action.verb.as_str(), "Stop" | "Demote")
+        && matches!(action.cause, Some(NoQuorum | QuorumFreeze | Unrunnable(_) | Colocation { .. }))
+}
+
+/// Returns the clauses that follow the name of an action: its reason, and that it is blocked.
+pub(crate) fn action_clauses(action: &PlannedAction, reason: Option<&str>) -> String {
+    let why = reason.map(|why| format!(", because: {why}")).unwrap_or_default();
+    let blocked = if action.blocked { ", but that is not possible now" } else { "" };
+    if is_prevented_by_reason(action) {
+        format!("{blocked}{why}")
+    } else {
+        format!("{why}{blocked}")
+    }
+}
+
 /// Describes a planned action with its reason.
 pub fn action_line(action: &PlannedAction) -> String {
-    let mut line = format!("{} ({})", action.verb, action.details);
-    if let Some(why) = &action.reason {
-        line.push_str(&format!(", because: {why}"));
-    }
-    if action.blocked {
-        line.push_str("; blocked: this is not possible now");
-    }
-    line
+    let clauses = action_clauses(action, action.reason.as_deref());
+    format!("{} ({}){clauses}", action.verb, action.details)
 }
 
 #[cfg(test)]
@@ -528,7 +552,7 @@ mod tests {
             for action in &mut member.actions {
                 action.reason = super::action_reason(action, &lines_with.resources[1]);
             }
-            super::lines(&member, None, None).join("\n")
+            super::lines(&member, None, None, "").join("\n")
         };
         let free = lines_with("");
         assert!(free.contains("as no other node can take it while a stays on its node"), "{free}");
@@ -556,7 +580,7 @@ mod tests {
         .unwrap();
         let explained = explain(&input, WallTime(0), &pengine::Options::default());
         assert_eq!(
-            super::lines(&explained.resources[0], None, None).join("\n"),
+            super::lines(&explained.resources[0], None, None, "").join("\n"),
             "Resource: r, stopped
   Scores:
     b: INFINITY

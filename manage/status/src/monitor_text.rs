@@ -421,7 +421,8 @@ fn tickets(seen: &ClusterSnapshot) -> Vec<Row> {
     seen.tickets
         .iter()
         .map(|ticket| {
-            let granted = if ticket.granted { "granted" } else { "revoked" };
+            let of_pacemaker = if ticket.granted { "granted" } else { "revoked" };
+            let granted = if seen.is_live { ticket.word() } else { of_pacemaker };
             let standby = if ticket.standby { " [standby]" } else { "" };
             let last = ticket.last_granted.map(crate::clock::local_text);
             let last = last.map(|at| format!(" last-granted=\"{at}\"")).unwrap_or_default();

@@ -7,7 +7,7 @@ use cib::Element;
 use pengine::explain::{Cause, Explanation, InactionReason};
 
 use crate::clone_verdict::CloneSummary;
-use crate::dependencies::Dependencies;
+use crate::dependencies::{Dependencies, is_mandatory};
 use crate::effective::effective;
 use crate::indexed_cib::IndexedCib;
 use crate::problem::Remedy;
@@ -47,9 +47,7 @@ pub(crate) fn verdict(
     }
     family(subject).flat_map(|id| cib.orders_before(id)).find_map(|order| {
         let action = order.get("first-action").unwrap_or("start");
-        let is_mandatory = order.get("kind").is_none_or(|kind| kind == "Mandatory")
-            && order.get("score") != Some("0");
-        if !is_mandatory || order.get("then-action").unwrap_or(action) != "start" {
+        if !is_mandatory(order) || order.get("then-action").unwrap_or(action) != "start" {
             return None;
         }
         let first = order.get("first")?;

@@ -31,6 +31,31 @@ pub(crate) fn no_node(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdic
     verdict.with_remedies(remedies::for_exclusion(explanation, cib))
 }
 
+/// Returns `true` if the scheduler has assigned a stopped resource to a guest node that does not
+/// start, only because a lack of capacity, failures or ill health exclude the available nodes. The
+/// guest node is not the cause then.
+pub(crate) fn is_left_on_absent_guest(explanation: &Explanation) -> bool {
+    let is_target = |one: &&NodeScoreBreakdown| Some(&one.node) == explanation.target.as_ref();
+    let Some(guest) = explanation.nodes.iter().find(is_target) else { return false };
+    let available = || explanation.nodes.iter().filter(|one| one.unavailable.is_empty());
+    let is_trouble =
+        |cause| is_failure(cause) || matches!(cause, &Cause::Capacity { .. } | &Cause::Health);
+    explanation.active_on.is_empty()
+        && !explanation.will_run()
+        && !guest.unavailable.is_empty()
+        && guest.contributions.iter().all(|part| part.score <= Score::ZERO)
+        && !available().any(NodeScoreBreakdown::eligible)
+        && available()
+            .any(|one| forbidding(one).next().is_some() && forbidding(one).all(is_trouble))
+}
+
+/// Returns the reason why none of the available nodes can run a resource.
+pub(crate) fn no_available_node(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
+    let mut narrowed = Explanation { target: None, ..explanation.clone() };
+    narrowed.nodes.retain(|one| one.unavailable.is_empty());
+    no_node(&narrowed, cib)
+}
+
 fn forbidding(account: &NodeScoreBreakdown) -> impl Iterator<Item = &Cause> {
     account.contributions.iter().filter(|part| part.score.forbids()).map(|part| &part.cause)
 }
@@ -121,7 +146,10 @@ fn failed_everywhere(explanation: &Explanation, cib: &IndexedCib<'_>) -> Option<
 /// If location constraints exclude every node, lists those constraints and their rules.
 fn constraints_forbid(explanation: &Explanation) -> Option<Verdict> {
     let (mut constraints, mut descriptions) = (Vec::new(), Vec::new());
-    for account in explanation.nodes.iter().filter(|account| account.score.is_some()) {
+    let mut accounts: Vec<_> = explanation.nodes.iter().filter(|one| one.score.is_some()).collect();
+    // A rule is described for one node, and the attributes of an absent node say little.
+    accounts.sort_by_key(|one| !one.unavailable.is_empty());
+    for account in accounts {
         let (constraint, condition) = forbidding(account).find_map(|cause| match cause {
             Cause::Location { constraint, condition, .. } => Some((constraint, condition)),
             _ => None,

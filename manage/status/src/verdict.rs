@@ -10,12 +10,14 @@ use pengine::explain::{
 };
 use pengine::{ActionCause, PlannedAction};
 
-use crate::dependencies::{Dependencies, departure};
+use crate::dependencies::{Dependencies, departure, relations};
 use crate::history_text::failure_nodes;
 use crate::indexed_cib::IndexedCib;
 use crate::last_operation::{PendingOperation, describe_failures};
 use crate::names::joined;
-use crate::no_node::{is_displaced_by_failure, no_node};
+use crate::no_node::{
+    is_displaced_by_failure, is_left_on_absent_guest, no_available_node, no_node,
+};
 use crate::order_cycle::{self, OrderGraph};
 use crate::problem::Remedy;
 use crate::promotion::MissingPromotion;
@@ -94,11 +96,10 @@ fn of(
     let id = &subject.resource;
     if let Some(pending) = PendingOperation::of(cib, id, &subject.active_on, None) {
         let why = subject.actions.first().map(|action| {
-            let why = because(action, subject, cib);
             if pending.is_part_of(action) {
-                return why;
+                return because(action, subject, cib);
             }
-            format!("; then it will {} ({}){why}", action.verb.to_lowercase(), action.details)
+            format!("; then it {}", prospect(action, subject, cib))
         });
         let text = format!("{id} {}{}", pending.predicate(), why.unwrap_or_default());
         return Verdict::new(RootCause::OperationRunning, text);
@@ -118,6 +119,7 @@ fn of(
         && subject.target.is_some()
         && chain.is_empty()
         && needed.is_none()
+        && !is_left_on_absent_guest(subject)
     {
         return planned(subject, action, dependencies, cib);
     }
@@ -129,11 +131,15 @@ fn of(
     let names: Vec<&str> = chain.iter().map(|one| one.resource.as_str()).collect();
     let dependency = match (chain.last(), names.as_slice()) {
         (Some(root), [between @ .., name]) => {
-            let through = match between {
-                [] => String::new(),
-                between => format!(" (through {})", joined(between)),
-            };
-            format!(" because it needs {name}{through}. {name} {}", state(root))
+            let relations = relations(subject, &chain, cib);
+            let relations: Vec<&str> = relations.iter().map(String::as_str).collect();
+            let parts = [("through", between), ("by", relations.as_slice())];
+            let parts = parts.iter().filter(|(_, names)| !names.is_empty());
+            let parts: Vec<String> =
+                parts.map(|(word, names)| format!("{word} {}", joined(names))).collect();
+            let how =
+                if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) };
+            format!(" because it needs {name}{how}. {name} {}", state(root))
         }
         _ => String::new(),
     };
@@ -159,6 +165,18 @@ fn held(subject: &Explanation, cib: &IndexedCib<'_>) -> Option<Verdict> {
 fn because(action: &PlannedAction, subject: &Explanation, cib: &IndexedCib<'_>) -> String {
     let why = action_reason(action, subject, cib);
     why.map_or_else(String::new, |why| format!(", because: {why}"))
+}
+
+/// Describes a planned action with its reason, as in `will start (n1)`.
+fn prospect(action: &PlannedAction, subject: &Explanation, cib: &IndexedCib<'_>) -> String {
+    let (verb, details) = (action.verb.to_lowercase(), &action.details);
+    if explain_text::is_prevented_by_reason(action) {
+        return format!("cannot {verb} now ({details}){}", because(action, subject, cib));
+    }
+    let reason = action_reason(action, subject, cib);
+    let clauses = explain_text::action_clauses(action, reason.as_deref());
+    let will = if action.blocked { "is to" } else { "will" };
+    format!("{will} {verb} ({details}){clauses}")
 }
 
 /// Returns the reason for a planned action, including the failure that a recovery repairs.
@@ -199,8 +217,7 @@ fn planned(
         return Verdict::new(RootCause::AwaitsFencing { node }, text);
     }
     if action.blocked {
-        let (verb, details) = (action.verb.to_lowercase(), &action.details);
-        let text = format!("{id} cannot {verb} now ({details}){why}");
+        let text = format!("{id} {}", prospect(action, subject, cib));
         return Verdict::new(RootCause::AwaitsBlockedAction, text);
     }
     let operations = subject.prerequisites.clone();
@@ -443,6 +460,9 @@ fn was_stopped(cib: &IndexedCib<'_>, node: &str) -> bool {
 /// does not name the resource.
 fn reason(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
     let id = base_id(&explanation.resource);
+    if is_left_on_absent_guest(explanation) {
+        return no_available_node(explanation, cib);
+    }
     let Some(still) = &explanation.still else {
         let why = explanation.actions.first().and_then(|one| action_reason(one, explanation, cib));
         return Verdict::new(RootCause::Planned, why.as_deref().unwrap_or("it is about to change"));
@@ -482,6 +502,13 @@ fn reason(explanation: &Explanation, cib: &IndexedCib<'_>) -> Verdict {
         InactionReason::NoNode => no_node(explanation, cib),
         InactionReason::Maintenance => plain(RootCause::Maintenance)
             .with_remedies(meta_verdict::end_of_maintenance(explanation, cib)),
+        // The scheduler also gives this reason if it knows no other.
+        InactionReason::InPlace if !explanation.will_run() => {
+            let why =
+                explanation.actions.first().and_then(|one| action_reason(one, explanation, cib));
+            let unknown = "the scheduler gives it no node, and records no reason";
+            Verdict::new(RootCause::NoNode, why.as_deref().unwrap_or(unknown))
+        }
         InactionReason::InPlace => plain(RootCause::InPlace),
         InactionReason::Removed | InactionReason::Surplus => plain(RootCause::Removed),
         InactionReason::NoQuorum => plain(RootCause::NoQuorum { absent: Vec::new() }),

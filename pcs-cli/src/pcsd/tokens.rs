@@ -35,7 +35,7 @@ pub(super) fn list(context: &mut Context, words: &[String]) -> Cli {
 }
 
 fn line(token: &TokenInfo) -> String {
-    let shown = |time: Time| status::clock::local_text(time.unix_secs());
+    let shown = |time: Time| status::clock::local(time.unix_ms());
     let created = token.creation_time.map_or_else(|| "at an unknown time".to_owned(), shown);
     let expires = token.expiry_time.map_or_else(|| "never".to_owned(), shown);
     format!("{} {}: created {created}, expires {expires}", token.id, token.user)

@@ -1,6 +1,7 @@
 //! `pcs resource explain`: gives the reasons for a resource's placement and planned actions.
 
 use admin::explain::{ExplainInput, ExplainRequest};
+use client::terminal;
 use status::time::Time;
 use status::typed_time;
 
@@ -13,7 +14,8 @@ const SOURCES: [&str; 3] = ["--at", "--xml", "-f"];
 /// Runs `pcs resource explain [ID]`.
 pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     context.supports(
-        &[&SOURCES[..], &["--node", "--node-down", "--node-up", "--output-format"]].concat(),
+        &[&SOURCES[..], &["--full", "--node", "--node-down", "--node-up", "--output-format"]]
+            .concat(),
     )?;
     let format = context.output_format(&["json", "text"])?;
     context.shows_status = format == "text";
@@ -38,8 +40,16 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
     if format == "json" {
         request.node.iter().for_each(|node| report.retain_node(node));
         context.print(&json::pretty(&report));
-    } else {
+    } else if context.has("--full") || request.node.is_some() || terminal::size().is_none() {
         context.print_lines(&report.lines(request.node.as_deref()));
+    } else {
+        let answer = report.answer();
+        context.print_lines(&answer);
+        if request.id.is_some() {
+            context.print("Not shown: scores, operations and events (--full)");
+        } else if answer != report.lines(None) {
+            context.print("Not shown: repeated and alternative commands (--full)");
+        }
     }
     Ok(())
 }

@@ -21,7 +21,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("resource", "group list", "", "List the groups"),
     ("resource", "bundle", "create | update | reset <id> ...", "Manage bundles"),
     ("resource", "failcount", "[show [<id>] [node=<node>] [operation=<action> [interval=<time>]]] [--full] [--output-format=json|text]", "Show the fail counts of resources"),
-    ("resource", "explain", "[<id>] [--at <time> | --xml <file>] [--node-up <nodes>] [--node-down <nodes>] [--node <node>] [--output-format=text|json]", "Explain the placement of a resource and the score of each node; also for a past decision, or as if nodes had joined or left"),
+    ("resource", "explain", "[<id>] [--at <time> | --xml <file>] [--node-up <nodes>] [--node-down <nodes>] [--node <node>] [--full] [--output-format=text|json]", "Explain the placement of a resource, and with --full the score of each node; also for a past decision, or as if nodes had joined or left"),
     ("resource", "defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of resources"),
     ("resource", "op defaults", "[config] [--all] [--full] [--no-expire-check] [--output-format=cmd|json|text] | update ... | set ...", "Manage defaults of operations"),
     ("resource", "relations", "<id> [--full] [--output-format=json|text]", "Show the relations of a resource to other resources"),

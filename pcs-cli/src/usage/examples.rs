@@ -109,10 +109,11 @@ pub(crate) const ROWS: &[Row] = &[
     (
         "resource",
         "explain",
-        "The first line gives the reason. --node-down shows what would happen without a node.",
+        "A terminal gets the reason; --full or a pipe adds the scores. --node-down shows what would happen without a node.",
         &[
             "pcs resource explain",
             "pcs resource explain web",
+            "pcs resource explain web --full",
             "pcs resource explain web --node-down ser1",
         ],
     ),

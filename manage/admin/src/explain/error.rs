@@ -12,6 +12,9 @@ pub enum ExplainError {
     /// The requested resource does not exist. `similar` is an ID that the user may have meant.
     #[error("bundle / clone / group / resource '{id}' does not exist")]
     UnknownResource { id: String, similar: Option<String> },
+    /// The resource is configured, but the scheduler does not use it.
+    #[error("resource '{id}' is configured, but the cluster ignores it: {reason}")]
+    Ignored { id: String, reason: String },
     /// The resource is not in the saved scheduler input.
     #[error(
         "bundle / clone / group / resource '{id}' did not exist when {} decided at {}; 'pcs status history {id}' shows when it did",
@@ -34,6 +37,14 @@ impl ExplainError {
         document: &Element,
         decision: Option<Decision>,
     ) -> Self {
+        if pcs::resource::find(document, id).is_some_and(pcs::resource::is_resource) {
+            let conflict = pengine::NameConflict::all(document).find(|one| one.name.as_str() == id);
+            let reason = conflict.map_or_else(
+                || "'pcs cluster verify --full' shows the errors of the configuration".to_owned(),
+                |conflict| format!("{conflict}. 'pcs status' shows the remedy"),
+            );
+            return Self::Ignored { id: id.to_owned(), reason };
+        }
         let (id, similar) = (id.to_owned(), pcs::resource::near(document, id));
         match decision {
             Some(decision) => Self::UnknownAtTime { id, similar, decision },

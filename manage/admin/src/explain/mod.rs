@@ -1,5 +1,6 @@
 //! The reasons for the placement and the planned actions of resources.
 
+mod answer;
 mod decision;
 pub(crate) mod error;
 mod failure_output;

@@ -1,5 +1,8 @@
 //! Formats the output of `pcs resource explain`.
 
+use std::collections::BTreeSet;
+
+use status::history_text::LastOperation;
 use status::root_cause::{RootCause, remedy_lines};
 use status::time::Time;
 use status::{clock, durations, explain_text};
@@ -10,16 +13,8 @@ use super::report::{ConstraintReport, ExplainReport, LastChange, ResourceReport,
 impl ExplainReport {
     /// Formats the explanation. If `node` is given, only that node's scores are shown.
     pub fn lines(&self, node: Option<&str>) -> Vec<String> {
-        let mut lines = Vec::from_iter(self.heading());
-        lines.extend(self.side_lines());
-        // Print the problems first in a simulation, because a simulated recovery means little if it
-        // cannot happen. Otherwise they follow the first resource.
-        let warnings = self.problems.iter().map(|problem| format!("Warning: {problem}"));
-        let (before, after): (Vec<_>, Vec<_>) = warnings.partition(|_| self.simulated.is_some());
-        lines.extend(before);
-        if self.resources.is_empty() {
-            lines.push("There are no resources".to_owned());
-        }
+        let mut lines = self.opening();
+        let mut facts = BTreeSet::new();
         lines.extend(self.clone.iter().flat_map(|clone| clone.lines()));
         // Repeat the explanation of each failing instance below the clone's summary, because its
         // own entry may be far down.
@@ -42,21 +37,42 @@ impl ExplainReport {
                 lines.extend(self.remote_nodes.iter().map(|node| format!("  {}", node.line())));
                 lines
                     .extend(self.waiting.iter().map(|wait| format!("  Waiting: {}", wait.problem)));
-                lines.extend(after.iter().map(|warning| format!("  {warning}")));
+                let problems = self.problems.iter().filter(|_| self.simulated.is_none());
+                lines.extend(problems.map(|problem| format!("  Warning: {problem}")));
             }
             if self.id.is_some() {
-                lines.extend(details(resource, node));
+                lines.extend(details(resource, node, &mut facts));
             }
         }
-        lines.extend(self.fencing.iter().map(|action| format!("First: {}", action.line)));
+        lines.extend(self.fencing_lines());
         if !self.history.is_empty() {
             lines.push("Recent events ('pcs status history' shows more):".to_owned());
             lines.extend(self.history.iter().map(|entry| format!("  {entry}")));
         }
-        if self.is_filtered {
-            lines.push(format!("Note: {}", crate::session::FILTERED_NOTE));
+        lines.extend(self.filter_note());
+        lines
+    }
+
+    /// Formats the lines above the first resource.
+    pub(super) fn opening(&self) -> Vec<String> {
+        let mut lines = Vec::from_iter(self.heading());
+        lines.extend(self.side_lines());
+        // Print the problems first in a simulation, because a simulated recovery means little if it
+        // cannot happen. Otherwise they follow the first resource.
+        let problems = self.problems.iter().filter(|_| self.simulated.is_some());
+        lines.extend(problems.map(|problem| format!("Warning: {problem}")));
+        if self.resources.is_empty() {
+            lines.push("There are no resources".to_owned());
         }
         lines
+    }
+
+    pub(super) fn fencing_lines(&self) -> impl Iterator<Item = String> {
+        self.fencing.iter().map(|action| format!("First: {}", action.line))
+    }
+
+    pub(super) fn filter_note(&self) -> Option<String> {
+        self.is_filtered.then(|| format!("Note: {}", crate::session::FILTERED_NOTE))
     }
 
     fn heading(&self) -> Option<String> {
@@ -95,7 +111,7 @@ fn local(time: Time) -> String {
 
 /// Formats the line that says when and why a resource last changed state. Returns `None` if the
 /// cause is unknown, because the line would then only repeat the event history.
-fn last_change(change: &LastChange) -> Option<String> {
+pub(super) fn last_change(change: &LastChange) -> Option<String> {
     let cause = change.cause.as_ref()?;
     let done = change.participle();
     let (node, time, cause_time) = (&change.node, local(change.time), local(cause.time));
@@ -103,17 +119,40 @@ fn last_change(change: &LastChange) -> Option<String> {
     Some(format!("  It was {done} {node} at {time}, because {}{at}", cause.text))
 }
 
-fn details(resource: &ResourceReport, node: Option<&str>) -> Vec<String> {
+/// Formats the scores, actions and operations of a resource. `shown` has the facts that the other
+/// instances of its clone have shown already.
+fn details(
+    resource: &ResourceReport,
+    node: Option<&str>,
+    shown: &mut BTreeSet<(String, String)>,
+) -> Vec<String> {
+    let mut is_new = |fact: &String| shown.insert((resource.base_id().to_owned(), fact.clone()));
     let mut facts: Vec<String> = resource.constraints.iter().filter_map(constraint).collect();
     facts.extend(resource.failures.iter().map(ToString::to_string));
+    facts.retain(&mut is_new);
     facts.extend(resource.failure_outputs.iter().flat_map(|one| one.text()));
-    if !resource.operations.is_empty() {
-        let operations: Vec<String> = resource.operations.iter().map(ToString::to_string).collect();
+    // The statistics of a recurring operation have its durations and its timeout.
+    let has_statistics = |last: &LastOperation| {
+        resource.recurring.iter().map(|one| &one.statistics).any(|one| {
+            one.last_ms.is_some()
+                && (&one.node, &one.action, one.interval_ms)
+                    == (&last.node, &last.operation, last.interval_ms)
+        })
+    };
+    let operations =
+        resource.operations.iter().filter(|one| !one.is_success || !has_statistics(one));
+    let operations: Vec<String> = operations.map(ToString::to_string).collect();
+    if !operations.is_empty() {
         facts.push(format!("Operations: {}", operations.join(", ")));
     }
-    facts.extend(durations::typical_durations_line(&resource.durations));
+    facts.extend(durations::typical_durations_line(&resource.durations).filter(is_new));
     facts.extend(resource.recurring.iter().flat_map(|one| one.statistics.lines(one.last_result)));
-    let mut lines = explain_text::lines(&resource.explanation, resource.pending.as_ref(), node);
+    let mut lines = explain_text::lines(
+        &resource.explanation,
+        resource.pending.as_ref(),
+        node,
+        &resource.verdict,
+    );
     lines.extend(facts.into_iter().map(|fact| format!("  {fact}")));
     lines
 }

@@ -74,7 +74,7 @@ impl ClusterStatus {
 }
 
 fn live_ticket_lines(ticket: &Ticket) -> impl Iterator<Item = String> {
-    let granted = if ticket.granted { "granted" } else { "revoked" };
+    let granted = ticket.word();
     let standby = if ticket.standby { " [standby]" } else { "" };
     let line = format!("  * {}\t{granted}{standby}: {}", ticket.id, ticket.summary());
     std::iter::once(line).chain(ticket.stopped_line().map(|line| format!("    * {line}")))

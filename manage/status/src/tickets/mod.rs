@@ -28,6 +28,8 @@ pub enum TicketState {
     Expired,
     /// This site does not hold the ticket, and knows no holder.
     Revoked,
+    /// A move between Pacemaker and Systole has saved a grant, which is not restored yet.
+    Saved,
 }
 
 /// The site that holds a ticket, or that held it until it expired.
@@ -108,6 +110,11 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
         return Vec::new();
     }
     let (graph, local) = (DependencyGraph::of(cib), local_sites(cib));
+    let saved = cib::move_over::saved_tickets(cib);
+    let is_saved = |id: &str| {
+        saved.iter().any(|edit| edit.ticket == id && edit.grants())
+            && cib::move_over::is_in_maintenance(cib)
+    };
     let mut active = BTreeSet::new();
     collect_active(&status.resources, &mut active);
     let ticket = |one: &pengine::status::TicketStatus| {
@@ -122,6 +129,7 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
         let is_past = |at: &i64| *at <= now.unix_secs();
         let state = match owner {
             _ if one.granted => TicketState::Granted,
+            _ if element.is_none() && is_saved(&one.id) => TicketState::Saved,
             _ if has_expired_here => TicketState::Expired,
             Some(_) if time(EXPIRES).as_ref().is_some_and(is_past) => TicketState::Expired,
             Some(_) if !is_local => TicketState::Elsewhere,
@@ -132,7 +140,7 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
             TicketState::Granted => time(VALID_UNTIL),
             TicketState::Elsewhere => time(EXPIRES),
             TicketState::Expired => Some(time(EXPIRES).filter(is_past).unwrap_or(now.unix_secs())),
-            TicketState::Revoked => None,
+            TicketState::Revoked | TicketState::Saved => None,
         };
         let found = graph.dependents(&one.id);
         Ticket {
@@ -142,11 +150,8 @@ pub(crate) fn read(cib: &Element, status: &Status, now: Time) -> Vec<Ticket> {
             standby: one.standby,
             last_granted: one.last_granted,
             granted_time: one.last_granted.map(Time::from_unix_secs),
-            holder: (state != TicketState::Revoked).then_some(Holder {
-                local: is_local,
-                address,
-                site_id: owner,
-            }),
+            holder: (!matches!(state, TicketState::Revoked | TicketState::Saved))
+                .then_some(Holder { local: is_local, address, site_id: owner }),
             expiry_time: expires.map(Time::from_unix_secs),
             remaining_seconds: expires.map(|at| at.saturating_sub(now.unix_secs())),
             booth: get("booth-cfg-name").or(get("owner").map(|_| "booth")).map(str::to_owned),

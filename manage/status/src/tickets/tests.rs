@@ -186,3 +186,21 @@ fn a_resource_on_an_unclean_node_is_still_active_without_its_ticket() {
     let kind = tickets[0].problem().map(|problem| problem.kind);
     assert_eq!(kind, Some(ProblemKind::ActiveWithoutTicket));
 }
+
+#[test]
+fn a_grant_that_a_move_has_saved_is_not_revoked_until_it_has_a_state() {
+    let grant = model::ticket::TicketEdit::setting("T", &[("granted", "true")]);
+    let saved = cib::move_over::encode(&[], &[grant]);
+    let pair = |name, value| {
+        Element::new("nvpair").with("id", name).with("name", name).with("value", value)
+    };
+    let pairs = [pair("maintenance-mode", "true"), pair(cib::move_over::SAVED, saved.as_str())];
+    let pairs: String = pairs.iter().map(Element::to_xml_compact).collect();
+    let end = "</cluster_property_set>";
+    let text = document("granted='false'").to_xml_compact().replace(end, &format!("{pairs}{end}"));
+    let read = |text: &str| of_document(&cib::parse(text).unwrap()).remove(0);
+    assert_eq!(read(&text).word(), "revoked");
+    let waiting = read(&text.replace("<ticket_state id=\"T\" granted=\"false\"/>", ""));
+    assert_eq!((waiting.state, waiting.word()), (TicketState::Saved, "saved"));
+    assert!(waiting.obstacle().ends_with("not restored yet"), "{}", waiting.obstacle());
+}

@@ -24,9 +24,21 @@ impl Ticket {
         Some(if seconds > 0 { format!("expires in {time}") } else { format!("expired {time} ago") })
     }
 
+    /// Returns the word for the state of the ticket in the status of a running cluster.
+    pub fn word(&self) -> &'static str {
+        match self.state {
+            TicketState::Granted => "granted",
+            TicketState::Saved => "saved",
+            TicketState::Elsewhere | TicketState::Expired | TicketState::Revoked => "revoked",
+        }
+    }
+
     /// Describes the holder and the remaining time.
     pub fn summary(&self) -> String {
         match (self.state, &self.holder, self.expiry_text()) {
+            (TicketState::Saved, ..) => {
+                "granted to this site before the move, and not restored yet".to_owned()
+            }
             (TicketState::Expired, Some(holder), Some(time)) => {
                 format!("{time}, last held by {holder}")
             }
@@ -57,6 +69,7 @@ impl Ticket {
                 format!("{holder} holds its ticket {id}{standby}")
             }
             (TicketState::Expired, _) => format!("its ticket {id} {}{standby}", self.summary()),
+            (TicketState::Saved, _) => format!("its ticket {id} was {}", self.summary()),
             _ => format!("its ticket {id} is not granted to this site{standby}"),
         }
     }
@@ -76,6 +89,10 @@ impl Ticket {
         let grant = self.booth_command(&["ticket", "grant", id]);
         let state = match (self.state, &self.booth) {
             (TicketState::Granted, _) => None,
+            (TicketState::Saved, _) => Some(Remedy::manual(
+                "Start the cluster on all nodes, which restores the ticket. If all nodes have \
+                 rebooted since the move was prepared, grant or revoke it yourself",
+            )),
             (TicketState::Expired, _) => Some(Remedy::run(
                 "See why booth does not renew it",
                 self.booth_command(&["status"]),
@@ -110,6 +127,17 @@ impl Ticket {
     /// A ticket that another site holds is no problem, because all sites but one lack it.
     pub fn problem(&self) -> Option<Problem> {
         let id = &self.id;
+        if self.state == TicketState::Saved && !self.active.is_empty() {
+            let message = text!(
+                "ticket {id} is not restored yet, and these resources need it before maintenance \
+                 mode ends: {ids}",
+                id = Text::ticket(id),
+                ids = crate::names::some_resources(&self.active)
+            );
+            let (kind, subject) = (ProblemKind::ActiveWithoutTicket, Subject::Ticket(id.clone()));
+            let problem = Problem::new(kind, Severity::Warning, subject, message);
+            return Some(Problem { remedy: self.remedies().pop(), ..problem });
+        }
         if let Some(first) = self.active.first().filter(|_| !self.is_usable()) {
             let message = text!(
                 "still active without ticket {id}, and may also run on another site: {ids}",

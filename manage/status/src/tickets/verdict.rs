@@ -38,7 +38,9 @@ pub(crate) fn frozen(subject: &Explanation, cib: &IndexedCib<'_>) -> Option<Verd
         TicketState::Elsewhere => vec![Remedy::manual(
             "To stop it here, create its ticket constraint again with loss-policy=stop",
         )],
-        TicketState::Granted | TicketState::Expired | TicketState::Revoked => ticket.remedies(),
+        TicketState::Granted | TicketState::Expired | TicketState::Revoked | TicketState::Saved => {
+            ticket.remedies()
+        }
     };
     Some(Verdict::new(cause, text).with_remedies(remedies))
 }

@@ -55,6 +55,7 @@ fn the_root_cause_is_named_with_its_remedy() {
     assert_eq!(judged("partner", &[]), format!("partner is stopped: {node}"));
     let verdict = judged("c", &[]);
     assert!(verdict.starts_with("c is stopped because it needs partner"), "{verdict}");
+    assert!(verdict.contains("colocation constraint col). partner is stopped"), "{verdict}");
     assert!(verdict.ends_with(node), "{verdict}");
 }
 
@@ -140,7 +141,7 @@ fn a_stopped_order_dependency_is_named_as_the_cause() {
     let order = r#"<rsc_order id="o" first="partner" then="a"/>"#;
     assert_eq!(
         judged("a", &[(colocation, order)]),
-        "a is stopped because it needs partner. partner is stopped: it may only run on n3, and n3 is in standby: \
+        "a is stopped because it needs partner (by order constraint o). partner is stopped: it may only run on n3, and n3 is in standby: \
          pcs node unstandby n3"
     );
 }
@@ -268,4 +269,14 @@ fn a_held_partition_advises_no_fencing() {
     assert_eq!(verdict.remedies, [crate::problem::Remedy::manual("Repair the links")]);
     let of_node = crate::remedies::for_node(pengine::explain::Unavailable::Unclean, "n2", &cib);
     assert_eq!(of_node.as_ref(), verdict.remedies.first());
+}
+
+#[test]
+fn a_resource_that_stops_for_no_recorded_reason_is_not_said_to_be_in_place() {
+    let text = include_str!("../../../../tests/golden/clone-member-fits-nowhere/cib.xml");
+    let document = cib::parse(text).unwrap();
+    let all = explain(&document, WallTime(0), &pengine::Options::default()).resources;
+    let cib = IndexedCib::new(&document);
+    let text = super::of(&all[0], &Dependencies::of(&all), &cib, StateSource::Now).text;
+    assert!(text.ends_with("gives it no node, and records no reason"), "{text}");
 }

@@ -34,7 +34,7 @@ pub(super) fn describe(edit: &TicketEdit) -> Option<String> {
     let limit = end(edit).map(|end| {
         format!(
             "; it lasts until {}, unless booth renews it after the move",
-            status::clock::local_text(end)
+            status::clock::local(end.saturating_mul(1_000))
         )
     });
     edit.grants().then(|| {

@@ -26,6 +26,7 @@ fn row(context: &Context, ticket: &Ticket) -> Markup {
         TicketState::Elsewhere => (State::Stopped, "on another site"),
         TicketState::Expired => (State::Warning, "expired"),
         TicketState::Revoked => (State::Stopped, "not granted"),
+        TicketState::Saved => (State::Warning, "not restored yet"),
     };
     let standby = if ticket.standby { ", in standby here" } else { "" };
     let more = ticket.resources.len().saturating_sub(RESOURCES_MAX);

@@ -217,17 +217,22 @@ fn segments<S: Clone + PartialEq>(
 }
 
 fn describe_placement(placement: &Placement) -> Option<(State, String)> {
-    let describe = |(node, activity): (&String, &Activity)| match activity {
-        Activity::Running => (State::Well, node.clone()),
-        Activity::Promoted => (State::Well, format!("{node} (promoted)")),
-        Activity::Failed => (State::Failed, format!("failed on {node}")),
-        Activity::Lost => (State::Warning, format!("last seen on {node}")),
+    let is_plain = placement.values().all(|one| *one == Activity::Running);
+    let describe = |(activity, state, words): (Activity, State, &str)| {
+        let nodes = placement.iter().filter(|(_, one)| **one == activity);
+        let nodes: Vec<&str> = nodes.map(|(node, _)| node.as_str()).collect();
+        (!nodes.is_empty()).then(|| (state, format!("{words}{}", nodes.join(", "))))
     };
-    let mut parts: Vec<(State, String)> = placement.iter().map(describe).collect();
-    parts.sort_by_key(|(state, _)| *state);
+    let by_urgency = [
+        (Activity::Failed, State::Failed, "failed on "),
+        (Activity::Lost, State::Warning, "last seen on "),
+        (Activity::Promoted, State::Well, "promoted on "),
+        (Activity::Running, State::Well, if is_plain { "" } else { "running on " }),
+    ];
+    let parts: Vec<(State, String)> = by_urgency.into_iter().filter_map(describe).collect();
     let state = parts.first()?.0;
     let labels: Vec<String> = parts.into_iter().map(|(_, label)| label).collect();
-    Some((state, labels.join(", ")))
+    Some((state, labels.join("; ")))
 }
 
 fn describe_presence(presence: &Presence) -> Option<(State, String)> {
@@ -310,6 +315,18 @@ mod tests {
 
     fn window(seconds: i64) -> Window {
         Window { from: Time::from_unix_secs(0), to: Time::from_unix_secs(seconds) }
+    }
+
+    #[test]
+    fn each_node_of_a_clone_stands_behind_its_own_state() {
+        use Activity::{Failed, Promoted, Running};
+        let label = |all: [Activity; 3]| {
+            let placement = ["a", "b", "c"].map(String::from).into_iter().zip(all).collect();
+            describe_placement(&placement).unwrap().1
+        };
+        assert_eq!(label([Running; 3]), "a, b, c");
+        assert_eq!(label([Running, Running, Promoted]), "promoted on c; running on a, b");
+        assert_eq!(label([Failed, Running, Running]), "failed on a; running on b, c");
     }
 
     #[test]
