@@ -197,7 +197,7 @@ fn a_plan_names_the_problems_that_it_creates() {
     for (command, problem) in [
         ("node standby ser1", "IP is to be stopped on ser1: it may only run on ser1"),
         ("resource clone g", "ip2 is cloned, so several nodes announce the same address"),
-        ("resource clone fs", "fs is cloned, but ext4 is not a cluster file system"),
+        ("resource clone fs --force", "fs is cloned, but ext4 is not a cluster file system"),
         ("property set no-quorum-policy=ignore", "no-quorum-policy=ignore lets both"),
     ] {
         let plan = home.pcs(&format!("{command} --plan"));
