@@ -56,6 +56,7 @@ fn buttons(context: &Context, ticket: &Ticket) -> Markup {
             let revoke = action::TicketRevoke { ticket: id(), site, instance };
             is_of_booth.then(|| ("Revoke", revoke.into()))
         }
+        TicketState::Saved => None,
         TicketState::Expired | TicketState::Revoked => Some((
             "Grant to this site",
             action::TicketGrant { ticket: id(), site: None, instance }.into(),
