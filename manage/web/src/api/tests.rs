@@ -106,7 +106,7 @@ fn a_path_returns_what_it_names_and_not_its_parent() {
         assert_eq!(list(&format!("resources/{id}"), "resources", "id"), expected);
     }
     assert_eq!(list("nodes/n1", "pacemaker", "name"), ["n1"]);
-    assert_eq!(list("nodes", "pacemaker", "name"), ["n1", "n2"]);
+    assert_eq!(list("nodes", "pacemaker", "name"), ["box-0", "n1", "n2"]);
 }
 
 #[test]
