@@ -142,7 +142,8 @@ fn reads(world: &World, client: &ApiClient) -> TestResult {
     let paths = document["paths"].as_object().into_iter().flatten();
     for (path, _) in paths.filter(|(_, methods)| methods.get("get").is_some()) {
         if !matches!(path.as_str(), "/events" | "/tasks/{id}") {
-            let path = path[1..].replace("{id}", "db").replace("{name}", "fence_lab");
+            let path = path[1..].replace("nodes/{name}", "nodes/ser1");
+            let path = path.replace("{id}", "db").replace("{name}", "fence_lab");
             let response = client.get(&path)?;
             ensure(!response.text.contains(SECRET), || format!("{response:?}"))?;
         }
