@@ -131,11 +131,9 @@ fn a_verdict_names_the_ticket_and_the_remedy() {
         "{expired}"
     );
     let passive = judge("web", &format!(r#"granted="false" {THERE} expires="1005""#));
-    assert!(
-        passive
-            .contains("needs db. db is stopped: another site holds its ticket T: This is normal"),
-        "{passive}"
-    );
+    let expected = "needs db (by colocation constraint c). db is stopped: another site holds its \
+                    ticket T: This is normal";
+    assert!(passive.contains(expected), "{passive}");
 }
 
 const DB_STARTED: &str = r#"<lrm id="1"><lrm_resources><lrm_resource id="db" class="ocf" provider="heartbeat" type="Dummy">
