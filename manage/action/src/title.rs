@@ -25,7 +25,7 @@ pub fn of_all(actions: &[Action]) -> String {
     let main = actions
         .iter()
         .find(|action| matches!(action, Action::ClusterSetup(_) | Action::NodeAdd(_)))
-        .or_else(|| match actions {
+        .or(match actions {
             [Action::HostAuthenticate(_), purpose] => Some(purpose),
             _ => None,
         })

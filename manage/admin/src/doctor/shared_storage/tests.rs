@@ -27,7 +27,8 @@ const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_p
 
 /// Returns the remedy of each finding.
 fn remedies(facts: &Facts) -> Vec<String> {
-    let remedies = check(facts).into_iter().filter_map(|problem| problem.remedy);
+    let found = check(facts).into_iter().chain(crate::hazards::find(&facts.cib));
+    let remedies = found.filter_map(|problem| problem.remedy);
     remedies
         .map(|one| if one.command.is_empty() { one.advice } else { one.command_line() })
         .collect()

@@ -158,8 +158,10 @@ fn a_lost_node_without_a_sign_of_life_can_be_confirmed_off() {
     for runs_cluster in [None, Some(false)] {
         let [overview, own] =
             ["/", "/nodes/n2"].map(|target| get_without_n2(target, true, runs_cluster));
+        // On the overview, the next step belongs to the incident.
+        assert!(own.contains("node.confirm_off"), "{own}");
+        assert!(!card(&overview, 2).contains("<button"), "{overview}");
         for html in [card(&overview, 2), own.as_str()] {
-            assert!(html.contains("node.confirm_off"), "{html}");
             assert!(html.contains("No resource runs here"), "{html}");
             assert!(!html.contains("Open the page on"), "{html}");
         }
