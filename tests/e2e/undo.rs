@@ -7,6 +7,7 @@ pub(crate) const TESTS: &[Scenario] =
     &[scenario("a_change_is_undone_on_any_node_and_later_ones_are_kept", || {
         World::with_cluster(2, 1, |world| {
             whole_commands(world)?;
+            changes_of_others(world)?;
             older_changes(world)?;
             secrets_and_rights(world)?;
             world.check_never_active_twice()
@@ -56,6 +57,22 @@ fn whole_commands(world: &World) -> TestResult {
     change(world, "pcs resource delete web")?;
     world.run_ok(1, "pcs config undo")?;
     world.expect_output(1, "pcs resource config web", &["target-role=Stopped"]).map(drop)
+}
+
+/// Neither a write of an agent nor a change during the wait for a stop is reversed by accident.
+fn changes_of_others(world: &World) -> TestResult {
+    let written = change(world, "crm_attribute --name position --update 7")?;
+    world.expect_failure(0, "pcs config undo", &[&format!("pcs config undo {written}")])?;
+    change(world, "pcs resource create other ocf:test:journal --disabled")?;
+    change(world, "pcs resource create slow ocf:test:journal stop_time=5 --group pair")?;
+    world.wait_started(0, "slow")?;
+    let is_stopping = "pcs resource config pair | grep -q target-role=Stopped";
+    let race = format!(
+        "pcs config undo & until {is_stopping} || ! kill -0 $!; do sleep 0.1; done; \
+         pcs resource group add pair other; wait $!"
+    );
+    world.expect_failure(0, &race, &["cannot be undone"])?;
+    world.run_ok(0, "pcs resource config other && pcs resource delete pair").map(drop)
 }
 
 fn older_changes(world: &World) -> TestResult {

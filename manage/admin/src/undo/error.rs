@@ -30,6 +30,11 @@ pub enum UndoError {
     #[error("change {0} cannot be undone, because the cluster has made it itself")]
     ByCluster(ConfigVersion),
     #[error(
+        "an agent may have made the newest change:\n  {change}\nTo undo it anyway, run 'pcs config \
+         undo {version}'. 'pcs config checkpoint --full' lists the earlier ones"
+    )]
+    MayBeByAgent { change: String, version: ConfigVersion },
+    #[error(
         "there is nothing to undo, because this has left the configuration as it was:\n  {change}"
     )]
     NoEffect { change: String },

@@ -20,6 +20,7 @@ use archive::{PastChange, version_of};
 pub use error::UndoError;
 
 use crate::checkpoint::CheckpointChange;
+use crate::plan::DryRun;
 use crate::{ConfigVersion, Error, Progress, Result, Session};
 
 /// The pauses while the node daemon has not yet written the newest version to its disk.
@@ -35,6 +36,13 @@ impl PastChange {
         let mut steps =
             self.steps.iter().rev().filter(|(_, after)| ConfigVersion::of(after) <= version);
         steps.try_fold(cib.clone(), |now, (before, after)| undo::reverse(before, after, &now))
+    }
+
+    /// Returns `true` if the change was made with one of Pacemaker's tools. Agents and fence handlers
+    /// use them, too, to store state such as the position of a replica.
+    fn may_be_by_agent(&self) -> bool {
+        let (_, tool) = split_client(&self.last.client);
+        tool.starts_with("crm_") || tool == "cibadmin"
     }
 
     /// Returns `false` if the command has reversed its own commits, as a move does.
@@ -125,6 +133,9 @@ impl Session {
         }
         let running = self.running_document();
         let change = past.describe(&running);
+        if request.version.is_none() && past.may_be_by_agent() {
+            return Err(UndoError::MayBeByAgent { change, version }.into());
+        }
         if let Some(part) = past.steps.iter().find_map(|(old, new)| undo::external(old, new)) {
             return Err(UndoError::External { change, part }.into());
         }
@@ -150,18 +161,34 @@ impl Session {
         deleted.retain(|one| !force && !resource::is_stonith(one));
         let ids: Vec<String> =
             deleted.iter().filter_map(|one| one.id()).map(str::to_owned).collect();
+        let disabled = self.with_disabled(&now, &ids)?;
         self.stop_and_then(&ids, |session| {
-            let mut stopped = session.configuration()?;
-            // The role that has stopped these resources must not count as a later change.
-            for (id, original) in ids.iter().zip(deleted) {
-                if let Some(element) = resource::find_mut(&mut stopped, id) {
-                    *element = original.clone();
-                }
-            }
-            let result = reverse(&stopped)?;
+            // The role that has stopped these resources must not count as a later change, unlike
+            // whatever others have changed during the wait.
+            let present =
+                undo::reverse(&now, &disabled, &session.configuration()?).map_err(|conflict| {
+                    UndoError::Conflict { change: change.clone(), later: None, conflict }
+                })?;
+            let result = reverse(&present)?;
             session.change(|env| undo::apply(env, &result, force))
         })?;
         Ok(change)
+    }
+
+    /// Returns a copy of `cib` in which the resources `ids` are disabled.
+    fn with_disabled(&mut self, cib: &Element, ids: &[String]) -> Result<Element> {
+        if ids.is_empty() {
+            return Ok(cib.clone());
+        }
+        let outer = self.replace_dry_run(Some(DryRun::on(cib.clone())));
+        let edited = self.change(|env| {
+            let outcome = resource::enable::disable(env, ids, true);
+            env.reports.retain(|_| outcome.is_err());
+            outcome
+        });
+        let copy = edited.and_then(|()| self.cib());
+        self.replace_dry_run(outer);
+        copy
     }
 
     /// Reads the configuration of the running cluster, if access lists hide nothing of it.
