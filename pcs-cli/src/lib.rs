@@ -38,6 +38,8 @@ mod text;
 mod time_option;
 mod usage;
 
+use std::os::unix::fs::FileTypeExt as _;
+
 use action::syntax::{self, ArgumentError, Arguments};
 use admin::plan::{DryRun, Teardown};
 pub use capabilities::CAPABILITIES;
@@ -87,6 +89,14 @@ fn confirm_plan(context: &Context) -> Cli {
     else {
         return Ok(());
     };
+    let is_pipe = |word: &String| {
+        word == "-" || std::fs::metadata(word).is_ok_and(|file| file.file_type().is_fifo())
+    };
+    if context.arguments.words.iter().any(is_pipe) {
+        return context::fail(
+            "--if-plan reads the input twice, so it cannot come from a pipe. Save it in a file",
+        );
+    }
     let mut trial = Context::new(context.arguments.clone());
     // The real run prints the warnings.
     trial.session = trial.session.with_observer(|_: admin::Progress| ());

@@ -221,6 +221,7 @@ fn a_change_can_require_the_actions_of_its_plan() {
     );
     assert!(home.pcs(&command).contains("other actions than its plan has shown"));
     assert!(!home.document().contains("standby"));
+    assert!(home.pcs("import - --apply --if-plan=1").contains("cannot come from a pipe"));
     home.set_cib(&online);
     home.assert_silent(&[&command]);
     assert!(home.document().contains("standby"));
