@@ -101,6 +101,11 @@ impl Session {
         self.committed_version
     }
 
+    /// Returns the version by which an undo names the commits of this session, if it has made any.
+    pub fn undo_version(&self) -> Option<ConfigVersion> {
+        self.previous_commit
+    }
+
     pub(crate) fn set_committed_version(&mut self, version: Option<ConfigVersion>) {
         self.committed_version = version;
     }

@@ -151,7 +151,7 @@ impl Context {
         self.progress.0.replace(None);
         send(&Frame::Started { title, next }, &[]);
         let result = work(&mut self.session);
-        if let Some(version) = self.session.committed_version() {
+        if let Some(version) = self.session.undo_version() {
             send(&Frame::Committed(version.to_string()), &[]);
         }
         send(&Frame::Finished(result.err()), &[]);

@@ -1,7 +1,6 @@
 //! The edits that a user collects to plan and apply them together. pcsd keeps them with the log-in.
 
 use admin::action::Change;
-use admin::{ConfigVersion, Session};
 use serde::{Deserialize, Serialize};
 
 use crate::context::{Context, send};
@@ -53,26 +52,9 @@ impl Draft {
     }
 }
 
-/// A draft that is being applied.
-#[derive(Debug)]
-pub(crate) struct Applied {
-    sealed: String,
-    before: ConfigVersion,
-}
-
-impl Applied {
-    pub(crate) fn watch(context: &mut Context) -> Option<Self> {
-        let before = ConfigVersion::of(&context.session.configuration().ok()?);
-        Some(Self { sealed: context.request.login.as_ref()?.draft.clone()?, before })
-    }
-
-    /// Discards the draft, unless its change was refused. A task can also fail after the commit.
-    pub(crate) fn end(self, session: &mut Session, has_succeeded: bool) {
-        let is_newer = |now| ConfigVersion::of(&now) != self.before;
-        if has_succeeded || session.cib().is_ok_and(is_newer) {
-            send(&Frame::Draft { old: Some(self.sealed), new: None }, &[]);
-        }
-    }
+/// Discards the draft of the request's log-in, if it is still `sealed`.
+pub(crate) fn discard(sealed: String) {
+    send(&Frame::Draft { old: Some(sealed), new: None }, &[]);
 }
 
 /// Runs `work` on the configuration as it would be with the draft, so that a form shows the values

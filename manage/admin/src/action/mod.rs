@@ -142,17 +142,21 @@ impl Session {
         if plan.is_none() && self.is_watched(change) && !change.is_long() {
             plan = self.plan_quietly(change).0.ok();
         }
-        self.apply_as_planned(change, plan.as_ref())
+        self.apply_as_planned(change, plan.as_ref(), || ())
     }
 
     /// Like [`Self::apply_and_settle`], for a change that has just been checked. `plan` is the result
-    /// of [`Self::confirm_plan`].
-    pub fn apply_as_planned(&mut self, change: &Change, plan: Option<&Plan>) -> Result {
-        if !self.is_watched(change) {
-            return self.apply_checked(change);
-        }
-        let expectation = self.expectation(plan);
+    /// of [`Self::confirm_plan`]. `on_applied` is called before the wait for the cluster.
+    pub fn apply_as_planned(
+        &mut self,
+        change: &Change,
+        plan: Option<&Plan>,
+        on_applied: impl FnOnce(),
+    ) -> Result {
+        let expectation = self.is_watched(change).then(|| self.expectation(plan));
         self.apply_checked(change)?;
+        on_applied();
+        let Some(expectation) = expectation else { return Ok(()) };
         let obstacle = self.await_idle()?;
         self.check_outcome(&expectation, obstacle)
     }

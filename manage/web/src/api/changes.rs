@@ -49,6 +49,8 @@ pub(super) struct AppliedChange {
     title: String,
     /// The version of the configuration that the change produced, if it committed one.
     version: Option<ConfigVersion>,
+    /// The version for `cluster.undo`. It is null if the change has left the configuration as it was.
+    undo_version: Option<ConfigVersion>,
     /// The finished steps and the warnings.
     messages: Vec<String>,
 }
@@ -100,7 +102,7 @@ fn run(context: &mut Context, change: &Change) -> Result<Reply> {
         context.run_task(title, format!("{API_PREFIX}/status"), |session| {
             Ok(match &confirmed {
                 _ if !waits => session.apply_change(change),
-                Some(plan) => session.apply_as_planned(change, Some(plan)),
+                Some(plan) => session.apply_as_planned(change, Some(plan), || ()),
                 None => session.apply_and_settle(change),
             }?)
         });
@@ -108,7 +110,8 @@ fn run(context: &mut Context, change: &Change) -> Result<Reply> {
     }
     context.session.apply_change(change)?;
     let version = context.session.committed_version();
-    let applied = AppliedChange { title, version, messages: context.take_messages() };
+    let undo_version = context.session.undo_version();
+    let applied = AppliedChange { title, version, undo_version, messages: context.take_messages() };
     versioned(&ChangeResponse::Applied(applied), version)
 }
 

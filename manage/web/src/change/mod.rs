@@ -180,11 +180,10 @@ fn apply(context: &mut Context) -> Result<Reply> {
         // Any other refusal becomes the result of the task.
         confirmed => {
             let Proposal { change, next, drafted, .. } = proposal;
-            let applied = drafted.and_then(|_| draft::Applied::watch(context));
+            let applied = drafted.and(context.login()?.draft.clone());
             context.run_task(change.title(), next, |session| {
-                let result = session.apply_as_planned(&change, Some(&confirmed?));
-                applied.into_iter().for_each(|draft| draft.end(session, result.is_ok()));
-                Ok(result?)
+                let end_draft = || applied.into_iter().for_each(draft::discard);
+                Ok(session.apply_as_planned(&change, Some(&confirmed?), end_draft)?)
             });
             return Ok(Reply::Task);
         }
