@@ -106,7 +106,11 @@ impl Session {
         let leftover = Leftover::disabled(Kind::Resource, &roles);
         result.map_err(|error| match error {
             // Callers act on the type of these errors, for example to offer `--force`.
-            Error::Timeout | Error::Resource(_) | Error::Rejected { .. } | Error::Unsafe(_) => {
+            Error::Timeout
+            | Error::Resource(_)
+            | Error::Rejected { .. }
+            | Error::Unsafe(_)
+            | Error::Undo(_) => {
                 self.warn(Progress::Action(format!("Warning: {leftover}")));
                 error
             }

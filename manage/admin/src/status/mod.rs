@@ -89,7 +89,9 @@ impl Session {
         let mut warnings = devices::warnings(&state);
         warnings.extend(diagnosis.warnings());
         let is_reported = diagnosis.problems().any(|one| one.kind == ProblemKind::NoFenceDevice);
-        diagnosis.add(devices::missing(&state).filter(|_| !is_reported), Listing::Elsewhere);
+        // Access lists may only hide the devices.
+        let missing = devices::missing(&state).filter(|_| !is_reported && !self.is_filtered());
+        diagnosis.add(missing, Listing::Elsewhere);
         diagnosis.add(devices::option_problems(&state.cib), Listing::Elsewhere);
         let problems = diagnosis.problems().cloned().collect();
         let services = services.and_then(|thread| thread.join().ok()).unwrap_or_default();

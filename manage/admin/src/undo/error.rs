@@ -45,7 +45,7 @@ pub enum UndoError {
     #[error("this change cannot be undone, because {part}:\n  {change}")]
     External { change: String, part: External },
     #[error(
-        "this change cannot be undone:\n  {change}\n{}\nReason: {conflict}. Nothing was changed.",
+        "this change cannot be undone:\n  {change}\n{}\nReason: {conflict}.",
         later.as_ref().map_or(
             "It conflicts with the present configuration.".to_owned(),
             |later| format!("It conflicts with a later change, which you can undo first:\n  {later}")
