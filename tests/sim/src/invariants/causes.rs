@@ -5,7 +5,8 @@
 //! - The cause was recorded before the operation.
 //! - In between, the cluster has not recovered from all faults and commands.
 //! - In between, the node that recorded the operation has not been an idle DC. The loss of a remote
-//!   node is exempt, because the DC may wait for other members before it responds.
+//!   node is exempt, because the DC may wait for other members before it responds. If another node
+//!   recorded the cause, only the time since the takeover counts: a paused DC is idle, too.
 //! - A node that has "joined" has restarted or was missing from a view with quorum, since the
 //!   cluster last recovered.
 //!
@@ -44,6 +45,8 @@ pub(crate) struct Chronicle {
     recoveries: BTreeSet<usize>,
     /// The same for each DC, whenever it was idle.
     idle: BTreeMap<NodeId, BTreeSet<usize>>,
+    /// The same for each node, whenever it took over.
+    takeovers: BTreeMap<NodeId, BTreeSet<usize>>,
     idle_since: BTreeMap<NodeId, u64>,
     has_clock_stepped: bool,
 }
@@ -59,6 +62,9 @@ impl Chronicle {
         if !self.moments.contains_key(&id) {
             let moment = Moment { position: self.events.len(), now, absent: self.absent.clone() };
             self.moments.insert(id, moment);
+            if let Some(JournalEvent::TookOver { .. }) = JournalEvent::from_line(&event.line) {
+                self.takeovers.entry(node).or_default().insert(self.events.len());
+            }
             self.events.push(event);
         }
     }
@@ -96,18 +102,22 @@ impl Chronicle {
         if from.position >= to.position {
             return Some("that happened later".to_owned());
         }
-        let is_between =
-            |all: &BTreeSet<usize>| all.range(from.position + 1..=to.position).next().is_some();
+        let is_after = |all: &BTreeSet<usize>, begin: usize| {
+            all.range(begin + 1..=to.position).next().is_some()
+        };
+        let dc = NodeId(operation.id.by);
+        let takeovers = self.takeovers.get(&dc).filter(|_| cause.id.by != operation.id.by);
+        let takeover = takeovers.and_then(|all| all.range(from.position..to.position).next());
+        let informed = takeover.copied().unwrap_or(from.position);
         let node = cause.event.as_ref().and_then(JournalEvent::node);
         let is_remote = node.is_some_and(|name| remotes::named(name.as_str()).is_some());
         let is_remote_loss = is_remote && matches!(cause.event, Some(JournalEvent::Lost { .. }));
         let is_join = !is_remote && matches!(cause.event, Some(JournalEvent::Joined { .. }));
         let was_absent =
             from.absent.iter().any(|id| node.is_some_and(|name| name.as_str() == format!("n{id}")));
-        let why = if is_between(&self.recoveries) {
+        let why = if is_after(&self.recoveries, from.position) {
             "the cluster has recovered since"
-        } else if !is_remote_loss && self.idle.get(&NodeId(operation.id.by)).is_some_and(is_between)
-        {
+        } else if !is_remote_loss && self.idle.get(&dc).is_some_and(|all| is_after(all, informed)) {
             "the DC has been idle since"
         } else if is_join && !was_absent {
             "that node was never away"
