@@ -753,6 +753,7 @@ const WHOLE_CONFIGURATION: &[Step] = &[
         &["id=\"P\""],
     ),
     succeeds(0, "pcs resource delete P", &[]).then_absent(1, QUERY_LOCAL_CONFIG, "id=\"P\""),
+    succeeds(0, "pcs config undo", &["Undoing change"]).then(1, QUERY_LOCAL_CONFIG, &["id=\"P\""]),
     succeeds(0, "pcs config checkpoint restore 9", &[]).then(
         1,
         "pcs resource config A",

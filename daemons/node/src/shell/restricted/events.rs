@@ -213,7 +213,8 @@ mod tests {
             "expected":false,"exec_time_ms":5"#;
         assert!(text(failure).unwrap().contains(WITHHELD));
         assert!(text(&failure.replace("db", "x")).unwrap().contains("no /run/x.sock"));
-        let line = filtered(&format!(r#"{failure},"output":["db is down","retrying"]"#)).unwrap();
+        let line =
+            filtered(&format!(r#""by":1,{failure},"output":["db is down","retrying"]"#)).unwrap();
         assert!(line.contains(&format!(r#""output":["{WITHHELD}","retrying"]"#)), "{line}");
         assert_eq!(text(r#""kind":"warned","node":"ser1""#), None);
     }
