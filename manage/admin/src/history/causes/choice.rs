@@ -145,14 +145,20 @@ impl<'a> Triggers<'a> {
         }
     }
 
-    /// Adds a trigger. The fencing of a lost node is only a consequence of the loss.
+    /// Adds a trigger. The fencing of a lost node is only a consequence of the loss, and explains
+    /// nothing once the node has joined again.
     pub(super) fn add(&mut self, trigger: Trigger<'a>) {
         let is_fencing_after = |fencing: &Trigger<'_>, loss: &Trigger<'_>| {
             matches!((fencing.journal_event(), loss.journal_event()),
                 (Some(JournalEvent::Fenced { node, .. }), Some(JournalEvent::Lost { node: lost, .. }))
                     if node == lost)
         };
-        self.known.retain(|known| !is_fencing_after(known, &trigger));
+        let is_over = |fencing: &Trigger<'_>| {
+            matches!((fencing.journal_event(), trigger.journal_event()),
+                (Some(JournalEvent::Fenced { node, .. }), Some(JournalEvent::Joined { node: back, .. }))
+                    if node == back)
+        };
+        self.known.retain(|known| !is_fencing_after(known, &trigger) && !is_over(known));
         if !self.known.iter().any(|known| is_fencing_after(&trigger, known)) {
             self.known.push(trigger);
         }

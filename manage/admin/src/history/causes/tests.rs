@@ -65,6 +65,17 @@ fn the_work_of_a_complete_plan_does_not_cause_the_next_one() {
 }
 
 #[test]
+fn a_fencing_is_no_cause_once_its_node_has_returned() {
+    let events = vec![
+        operation("start", "web", "ser1", 0),
+        fenced("ser1"),
+        joined("ser1", &"2".repeat(32)),
+        plan_for(&["ser1 joined", "ser1 is confirmed off"], &["start web on ser1"]),
+    ];
+    assert_eq!(cause_after(events, "start web on ser1").unwrap(), "ser1 joined");
+}
+
+#[test]
 fn a_loss_stays_the_cause_while_its_fencing_fails() {
     let events = vec![
         lost("ser1"),
