@@ -27,6 +27,9 @@ pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_remote_node_that_is_removed_in_maintenance_mode_is_emptied_afterwards", || {
         with_remote_node(removed_in_maintenance)
     }),
+    scenario("a_removed_remote_node_is_not_fenced_when_its_router_is_lost", || {
+        with_remote_node(removed_and_router_lost)
+    }),
     scenario("a_remote_node_stops_in_order_and_is_removed", || with_remote_node(orderly)).smoke(),
     scenario("a_remote_node_with_another_key_is_named_and_not_fenced", || with_cluster(other_key)),
     scenario("a_name_conflict_from_corosync_conf_is_ended_by_removing_the_cluster_node", || {
@@ -189,6 +192,27 @@ fn removed_in_maintenance(world: &mut World) -> TestResult {
     world.wait_moved(0, "one", REMOTE)?;
     ensure(world.journal.count("one", "stop end")? == 1, || "it was not stopped".to_owned())?;
     world.check_no_fencing(0)
+}
+
+fn removed_and_router_lost(world: &mut World) -> TestResult {
+    let router = world.wait_started(0, "ser4")?;
+    let other = (router + 1) % 3;
+    world.run_ok(other, "pcs property set maintenance-mode=true")?;
+    world.run_ok(other, "pcs cluster node remove-remote ser4 --force")?;
+    world.crash(router)?;
+    world.until_output(
+        other,
+        "pcs property unset maintenance-mode --force && echo ended",
+        &["ended"],
+    )?;
+    world.until_problem(other, Kind::NodeFenced, &[world.name(router)])?;
+    world.until_output(other, "pcs status", &["pcs stonith confirm ser4"])?;
+    world.wait_started(other, "power")?;
+    ensure(world.host(REMOTE).is_up(), || "the removed node was fenced".to_owned())?;
+    ensure(world.journal.count("one", "start begin")? == 1, || "it started twice".to_owned())?;
+    world.crash(REMOTE)?;
+    world.run_ok(other, "pcs stonith confirm ser4 --force")?;
+    world.wait_moved(other, "one", REMOTE).map(drop)
 }
 
 fn orderly(world: &mut World) -> TestResult {

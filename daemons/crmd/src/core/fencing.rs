@@ -368,6 +368,7 @@ impl Controller {
             member.note_fenced(record.boot);
         }
         let is_here = self.nodes.view().members.contains_key(&node);
+        let is_plan_partial = self.facts().routes_removed_node(node);
         if !is_here && !self.config.options().unfencing {
             // A device that only cuts off storage leaves the guests running.
             self.notify_remotes(now, remotes::Event::HostFenced(node), out);
@@ -382,7 +383,7 @@ impl Controller {
         }
         self.transitions.note_fenced(node);
         self.release_shutdown_locks(now, node, out);
-        if !self.confirm_fencing(node, true) {
+        if !self.confirm_fencing(node, true) || is_plan_partial {
             self.want_plan(now, Urgency::Now, Reason::Fenced(name));
         }
     }

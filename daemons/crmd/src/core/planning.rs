@@ -257,6 +257,7 @@ impl Controller {
 
     /// Changes the actions and orderings of a new graph by the rules that the scheduler lacks.
     fn amend_graph(&self, graph: &mut TransitionGraph) {
+        self.facts().spare_removed_nodes(graph);
         self.facts().free_connections(graph);
         self.order_serial_fencings(graph);
         self.facts().spare_own_remotes(graph);

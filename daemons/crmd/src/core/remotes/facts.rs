@@ -41,7 +41,7 @@ impl<'a> Facts<'a> {
         self.show_needed_connections(section);
         self.show_unrecorded_connections(section);
         self.show_removed_guests(section);
-        self.hide_closed_guests(section);
+        self.hide_excused_nodes(section);
         self.show_forgotten_remotes(section);
         self.undo_broken_moves(section);
         self.show_superseded_connections(section);

@@ -12,7 +12,7 @@ use super::state::Remote;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
 use crate::core::histories::{has_history, history_mut, is_active, shows_activity};
-use crate::core::in_flight::OperationKey;
+use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
 
@@ -43,6 +43,50 @@ impl Facts<'_> {
                 && self.hides_resources(node)
                 && !self.has_mark(node, RemoteMark::Closed)
         })
+    }
+
+    /// Returns `true` if `router` holds the connection to a removed remote node, and has recorded no
+    /// failure of it.
+    fn has_sound_connection(&self, router: NodeId, remote: &Remote) -> bool {
+        let connection = ResourceId::from(remote.name().as_str());
+        remote.container().is_none()
+            && !self.config.options().remotes.contains_key(remote.name())
+            && is_active(self.status(), router, connection.as_str())
+            && self.last_failure(router, &connection).is_none()
+    }
+
+    /// Returns `true` if [`Self::spare_removed_nodes`] leaves actions out until `router` is off.
+    pub(in crate::core) fn routes_removed_node(&self, router: NodeId) -> bool {
+        self.remotes.listed().any(|(_, remote)| self.has_sound_connection(router, remote))
+    }
+
+    /// Takes the fencing of a removed node out of a plan that also fences its router, together with
+    /// all that depends on it.
+    ///
+    /// The scheduler fences that node only because no other router can connect to it. Once the
+    /// router is off, the node is [unaccounted for](Self::unaccounted_remotes).
+    pub(in crate::core) fn spare_removed_nodes(&self, graph: &mut TransitionGraph) {
+        let all = graph.actions.values().take_while(|_| !self.remotes.is_empty());
+        let fencings: Vec<(ActionId, NodeId)> = all
+            .filter(|one| one.is_fencing())
+            .filter_map(|one| Some((one.id, executing_node(one)?)))
+            .collect();
+        let loses_router = |remote: &Remote| {
+            fencings.iter().any(|(_, router)| self.has_sound_connection(*router, remote))
+        };
+        let (spared, kept): (Vec<_>, Vec<_>) = fencings
+            .iter()
+            .partition(|(_, node)| self.remotes.get(*node).is_some_and(loses_router));
+        if spared.is_empty() {
+            return;
+        }
+        let ids = |all: Vec<&(ActionId, NodeId)>| Vec::from_iter(all.iter().map(|one| one.0));
+        let (spared, kept) = (ids(spared), ids(kept));
+        for (first, second) in spared.iter().flat_map(|one| kept.iter().map(move |to| (one, to))) {
+            graph.remove_order(*first, *second);
+        }
+        let dependent = graph.with_followers(spared);
+        graph.remove(&(&dependent - &BTreeSet::from_iter(kept)));
     }
 
     /// Returns the promotions in bundles that must wait for another replica, which may be promoted.
@@ -146,11 +190,25 @@ impl Facts<'_> {
             && remote.container().is_some_and(runs)
     }
 
-    /// Hides the history of each [closed guest](Self::is_closed_guest), so that the plan connects to
-    /// it if it is added again. The scheduler restarts an offline guest with an active resource.
-    pub(super) fn hide_closed_guests(&self, section: &mut Arc<Element>) {
+    /// Returns `true` for a removed remote node whose connection has ended without a fault of its own.
+    fn is_abandoned(&self, remote: &Remote) -> bool {
+        let connection = ResourceId::from(remote.name().as_str());
+        let has_trace = |router: &NodeId| {
+            is_active(self.status(), *router, connection.as_str())
+                || self.last_failure(*router, &connection).is_some()
+        };
+        remote.container().is_none()
+            && !self.config.options().remotes.contains_key(remote.name())
+            && !remote.absence().is_unclean()
+            && !self.nodes.nodelist().keys().any(has_trace)
+    }
+
+    /// Hides the history of each [closed guest](Self::is_closed_guest) and each
+    /// [abandoned node](Self::is_abandoned). The scheduler fences an offline node with an active
+    /// resource, but here those resources wait until the node is added again or confirmed off.
+    pub(super) fn hide_excused_nodes(&self, section: &mut Arc<Element>) {
         for (node, remote) in self.unaccounted_remotes() {
-            if self.is_closed_guest(node, remote) {
+            if self.is_closed_guest(node, remote) || self.is_abandoned(remote) {
                 status::apply(Arc::make_mut(section), &StatusChange::ForgetHistory { node });
             }
         }

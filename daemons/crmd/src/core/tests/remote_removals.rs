@@ -386,3 +386,74 @@ fn the_resources_of_a_guest_that_is_added_again_wait_for_its_connection() {
     assert_eq!(stopped(&cluster), ["web"]);
     assert_eq!(cluster.sent_like("start web"), ["start web on ser3"]);
 }
+
+#[test]
+fn a_removed_node_is_not_fenced_for_the_end_of_its_router() {
+    let (other, homes) = (WEB.replace("web", "other"), [("far", "ser2"), ("web", "far")]);
+    for case in 0..32 {
+        let [is_lost_first, has_new_dc, has_entry, is_serial, is_added_again] =
+            [1, 2, 4, 8, 16].map(|bit| case & bit != 0);
+        let mut cluster =
+            Cluster::new(&[FAR, WEB, &other], &[homes[0], homes[1], ("other", "ser2")]);
+        let serial = is_serial.then_some(("concurrent-fencing", "false"));
+        cluster.properties.push(("maintenance-mode", "true"));
+        cluster.maintenance.extend(has_entry.then_some("far"));
+        cluster.configure(&[FAR, WEB, &other], &homes);
+        cluster.run(1_000);
+        if is_lost_first {
+            cluster.lose("ser2");
+            cluster.run(1_000);
+        }
+        cluster.configure(&[WEB, &other], &[]);
+        cluster.run(1_000);
+        if !is_lost_first {
+            cluster.lose("ser2");
+            cluster.run(1_000);
+        }
+        if has_new_dc {
+            cluster.replace_dc();
+            cluster.run(1_000);
+        }
+        cluster.properties = Vec::from_iter(serial);
+        cluster.maintenance.clear();
+        cluster.configure(&[WEB, &other], &[]);
+        cluster.run(5_000);
+        assert!(cluster.wants_fencing("ser2"), "case {case}");
+        cluster.confirm_off("ser2");
+        cluster.run(60_000);
+        assert!(!cluster.wants_fencing("far"), "case {case}");
+        assert_eq!(cluster.sent_like("start web"), [""; 0], "case {case}");
+        if is_added_again {
+            cluster.configure(&[FAR, WEB, &other], &[("web", "ser3")]);
+        } else {
+            cluster.confirm_off("far");
+        }
+        cluster.run(5_000);
+        assert!(!cluster.wants_fencing("far"), "case {case}");
+        assert_eq!(cluster.sent_like("stop web").len(), usize::from(is_added_again), "case {case}");
+        for id in ["web", "other"] {
+            let starts = cluster.sent_like(&format!("start {id}"));
+            assert_eq!(starts.len(), 1, "case {case}: {:?}", cluster.sent);
+        }
+    }
+}
+
+#[test]
+fn a_removed_node_is_not_fenced_for_a_failed_stop_on_its_router() {
+    let other = WEB.replace("web", "other");
+    let homes = [("far", "ser2"), ("web", "far"), ("other", "ser2")];
+    let mut cluster = Cluster::new(&[FAR, WEB, &other], &homes);
+    cluster.slow = vec!["stop web", "stop other"];
+    cluster.configure(&[WEB, &other], &[("other", "ser3")]);
+    cluster.run(1_000);
+    cluster.fail("stop other");
+    cluster.run(5_000);
+    assert!(cluster.wants_fencing("ser2"));
+    cluster.lose("ser2");
+    cluster.run(1_000);
+    cluster.confirm_off("ser2");
+    cluster.run(60_000);
+    assert!(!cluster.wants_fencing("far"));
+    assert_eq!(cluster.sent_like("start web"), [""; 0]);
+    assert_eq!(cluster.sent_like("start other"), ["start other on ser3"]);
+}
