@@ -39,6 +39,8 @@ pub fn in_words(before: &Element, patch: &Element, masking: &Masking<'_>) -> Vec
     let (moves, changes) = (moves(before, patch), patch.children_named("change"));
     let mut phrases: Vec<String> =
         changes.filter_map(|change| phrase(&values, change, &moves)).collect();
+    // A new order can take several moves.
+    phrases.dedup();
     phrases.extend(moves.into_values());
     phrases
 }
@@ -188,6 +190,12 @@ fn phrase(
             });
             Some(format!("{}{parts}", owner(before, &parent)))
         }
+        "move" => {
+            let (moved, holder) = (path.find(before)?, path.split_last()?.0.find(before)?);
+            let is_ordered = matches!(holder.name(), "group" | "resource_set")
+                && !CONTAINERS.contains(&moved.name());
+            is_ordered.then(|| format!("the order in {} changed", display_name(holder)))
+        }
         "modify" if path.len() > 1 => describe_modification(values, &path, change),
         _ => None,
     }
@@ -305,6 +313,20 @@ mod tests {
             words(&one, &document(&pin.replace('1', "2"), "y")),
             "v: pin=****** (was ******); recipient r: value=https://chat/****** (was https://chat/******)"
         );
+    }
+
+    #[test]
+    fn a_new_order_is_described_only_where_it_matters() {
+        let words = |holder: &str| {
+            let [before, after] = ["abc", "cab"].map(|ids| {
+                let members =
+                    String::from_iter(ids.chars().map(|id| format!("<primitive id='{id}'/>")));
+                parse(&format!("<cib><{holder} id='g'>{members}</{holder}></cib>")).unwrap()
+            });
+            in_words(&before, &patch::diff(&before, &after))
+        };
+        assert_eq!(words("group"), ["the order in group g changed"]);
+        assert_eq!(words("resources"), [""; 0]);
     }
 
     const BEFORE: &str = r#"<cib epoch="1"><configuration>

@@ -13,6 +13,10 @@ use crate::world::{TestResult, World, ensure};
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("the_api_plans_applies_and_reports_changes", || World::with_fencing(2, changes))
         .needs(&[CURL]),
+    scenario("a_task_fails_unless_the_intended_state_is_reached", || {
+        World::with_cluster(1, 1, unreached_states)
+    })
+    .needs(&[CURL]),
     scenario("the_api_keeps_to_its_openapi_document", || World::with_fencing(2, schemathesis))
         .needs(&[CURL, SCHEMATHESIS]),
 ];
@@ -71,6 +75,50 @@ fn changes(world: &mut World) -> TestResult {
     reads(world, &client)?;
     documented_examples(world, &client)?;
     errors(world, &client)
+}
+
+/// An agent that starts and stops, and fails each promotion.
+const UNPROMOTABLE: &str = r#"#!/bin/sh
+case "$1" in
+meta-data) echo '<resource-agent name="unpromotable" version="1.0"><version>1.1</version>
+    <parameters/><actions><action name="promote" timeout="20s"/><action name="demote" timeout="20s"/>
+    </actions></resource-agent>';;
+start) touch /run/unpromotable; crm_attribute --promotion -v 5;;
+stop) rm -f /run/unpromotable; crm_attribute --promotion -D;;
+monitor) [ -e /run/unpromotable ] || exit 7;;
+promote) sleep 0.2; exit 1;;
+esac
+"#;
+
+fn unreached_states(world: &mut World) -> TestResult {
+    let client = ApiClient::log_in(world, 0, "hacluster")?;
+    let begin = |action: &str, resource: &str| {
+        let action = json!({ "action": action, "resource": resource });
+        Ok(post(&client, "?wait=true", "", &action)?.expect(202)?.header("location").to_owned())
+    };
+    let expect = |path: TestResult<String>, kind: Value, words: &str| {
+        let path = path?;
+        world.wait("the task", || Ok(client.get(&path)?.json["state"] != "running"))?;
+        let task = client.get(&path)?;
+        ensure(task.json["error"]["kind"] == kind && task.text.contains(words), || {
+            task.text.clone()
+        })
+    };
+    world.run_ok(0, "pcs resource create web ocf:test:journal stop_time=5 --wait")?;
+    let reversed = begin("resource.disable", "web");
+    world.until_output(0, "pcs resource config web", &["target-role=Stopped"])?;
+    world.run_ok(0, "pcs resource enable web")?;
+    expect(reversed, "operation_failed".into(), "target-role of web")?;
+
+    world.run_ok(0, "pcs property set maintenance-mode=true")?;
+    expect(begin("resource.disable", "web"), "blocked".into(), "maintenance")?;
+    world
+        .run_ok(0, "pcs resource update web stop_time=0 && pcs property unset maintenance-mode")?;
+
+    world.install(0, "/usr/lib/ocf/resource.d/test/unpromotable", UNPROMOTABLE)?;
+    world.run_ok(0, "pcs resource create db ocf:test:unpromotable promotable --disabled")?;
+    expect(begin("resource.enable", "db-clone"), "operation_failed".into(), "db keeps failing")?;
+    expect(begin("resource.enable", "web"), Value::Null, "done")
 }
 
 /// Runs the shell examples of docs/api.md, with the current version in place of theirs.

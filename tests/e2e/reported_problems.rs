@@ -39,7 +39,14 @@ fn dead_link(world: &World) -> TestResult {
     let found = problem(world, 0, Kind::LinkDown, &[])?;
     ensure(found["subject"]["name"] == "ser3", || found.to_string())?;
     world.host(2).reconnect(1)?;
-    gone(world, Kind::LinkDown)
+    gone(world, Kind::LinkDown)?;
+    for _ in 0..2 {
+        world.host(2).cut(1)?;
+        world.until_problem(2, Kind::LinkDown, &[])?;
+        world.host(2).reconnect(1)?;
+        gone(world, Kind::LinkDown)?;
+    }
+    world.until_count(0, STATUS, Kind::Flapping, 2)
 }
 
 fn failing_alert(world: &World) -> TestResult {

@@ -8,6 +8,7 @@ pub(crate) const TESTS: &[Scenario] =
         World::with_cluster(2, 1, |world| {
             whole_commands(world)?;
             changes_of_others(world)?;
+            repeated_changes(world)?;
             older_changes(world)?;
             secrets_and_rights(world)?;
             world.check_never_active_twice()
@@ -73,6 +74,25 @@ fn changes_of_others(world: &World) -> TestResult {
     );
     world.expect_failure(0, &race, &["cannot be undone"])?;
     world.run_ok(0, "pcs resource config other && pcs resource delete pair").map(drop)
+}
+
+/// A later change conflicts also if it has set the same value again.
+fn repeated_changes(world: &World) -> TestResult {
+    let create = "pcs resource create again ocf:test:journal --disabled";
+    let (enable, disable) = ("pcs resource enable again", "pcs resource disable again");
+    for lines in [[create, "pcs resource delete again", create], [enable, disable, enable]] {
+        let mut versions = Vec::new();
+        for line in lines {
+            versions.push(change(world, line)?);
+        }
+        let [first, second, third] =
+            [0, 1, 2].map(|at| format!("pcs config undo {}", versions[at]));
+        world.expect_failure(1, &first, &[&format!("change {} of ", versions[2])])?;
+        world.run_ok(1, &format!("{third} && {second} && {first} && pcs config undo"))?;
+        world.catch_up(0, 1)?;
+    }
+    change(world, "pcs resource restart again")?;
+    world.expect_failure(1, "pcs config undo", &["nothing to undo"]).map(drop)
 }
 
 fn older_changes(world: &World) -> TestResult {

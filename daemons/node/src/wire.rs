@@ -30,6 +30,7 @@ pub(crate) fn change_from_wire(change: tools::Change) -> Change {
         base: change.base,
         ends_migration: change.ends_move,
         continues: change.continues,
+        undoes: change.undoes,
     }
 }
 
@@ -45,6 +46,7 @@ fn change_to_wire(change: Change) -> tools::Change {
         base: change.base,
         ends_move: change.ends_migration,
         continues: change.continues,
+        undoes: change.undoes,
     }
 }
 

@@ -172,14 +172,19 @@ impl Session {
         for _ in 0..ATTEMPTS_MAX {
             let base = ConfigVersion::of(&before);
             let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
-            let continues = self.previous_commit.map(|one| one.to_string()).unwrap_or_default();
-            let Err(error) = self.cluster()?.change_from(&patch, base.to_string(), continues)
+            let [continues, undoes] = [self.previous_commit, self.undone_change]
+                .map(|version| version.map(|one| one.to_string()).unwrap_or_default());
+            let Err(error) =
+                self.cluster()?.change_from(&patch, base.to_string(), continues, undoes)
             else {
                 // The DC has applied the patch to exactly `base`, and has counted one change.
                 let is_changed = before.child("configuration") != after.child("configuration");
                 let next = ConfigVersion { epoch: base.epoch + 1, ..base };
                 self.set_committed_version(is_changed.then_some(next));
                 self.previous_commit = is_changed.then_some(next).or(self.previous_commit);
+                if let Some(own) = &mut self.own_changes {
+                    own.add(&before, &after);
+                }
                 return Ok(());
             };
             match error.code() {

@@ -46,6 +46,10 @@ pub struct Session {
     /// The newest version that this session has committed to the cluster. The next commit names it,
     /// so that an undo treats all commits of a session as one change.
     pub(crate) previous_commit: Option<ConfigVersion>,
+    /// The change that the commit in progress reverses.
+    pub(crate) undone_change: Option<ConfigVersion>,
+    /// What this session has committed, while the outcome of a change is being watched.
+    pub(crate) own_changes: Option<crate::action::OwnChanges>,
 }
 
 impl fmt::Debug for Session {
@@ -68,6 +72,8 @@ impl Session {
             committed_version: None,
             dry_run: None,
             previous_commit: None,
+            undone_change: None,
+            own_changes: None,
         }
     }
 

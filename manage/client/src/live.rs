@@ -295,7 +295,8 @@ impl Live {
     }
 
     /// Changes the configuration if its version (`admin_epoch.epoch`) still equals `base`.
-    /// `continues` is the version of the same command's previous commit, or empty.
+    /// `continues` is the version of the same command's previous commit, and `undoes` that of the
+    /// change which this one reverses. Both may be empty.
     ///
     /// # Errors
     /// Returns an error if the change is rejected or the request fails. A version mismatch has the
@@ -305,8 +306,9 @@ impl Live {
         request: &Request,
         base: String,
         continues: String,
+        undoes: String,
     ) -> Result<(), SourceError> {
-        let change = Change { base, continues, ..to_wire(request) };
+        let change = Change { base, continues, undoes, ..to_wire(request) };
         accepted(&self.change(change)?)
     }
 

@@ -40,6 +40,9 @@ pub struct ChangeRecord {
     /// The version that the previous commit of the same command has produced, as `0.42`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continues: Option<String>,
+    /// The version of the change that this commit undoes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undoes: Option<String>,
     pub user: String,
     /// The originating node and tool, such as `ser1/pcs`.
     pub client: String,
@@ -83,6 +86,7 @@ mod tests {
                 before: revision(epoch - 1),
                 after: revision(epoch),
                 continues: None,
+                undoes: None,
                 user: "root".to_owned(),
                 client: "ser1/pcs".to_owned(),
                 time: WallTime(0),

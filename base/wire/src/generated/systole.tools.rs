@@ -79,6 +79,9 @@ pub struct Change {
     /// reverses such commits together. Older versions ignore it.
     #[prost(string, tag = "10")]
     pub continues: ::prost::alloc::string::String,
+    /// The version of the change that this commit undoes, or empty. Older versions ignore it.
+    #[prost(string, tag = "11")]
+    pub undoes: ::prost::alloc::string::String,
 }
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Outcome {

@@ -47,6 +47,9 @@ pub struct ConfigPatch {
     /// The version that the previous commit of the same command has produced. Only an undo uses it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub continues: Option<String>,
+    /// The version of the change that this commit undoes. Only another undo uses it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undoes: Option<String>,
 }
 
 /// The replicated record of whether resources may be running on a node. It determines whether they

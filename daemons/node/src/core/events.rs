@@ -85,6 +85,7 @@ impl NodeCore {
             up: server.state == real_server::State::Up,
             reason: server.why,
         };
+        self.note_outage(now, &what);
         self.record_event(JournalEntry { time: now.wall, what }, out);
     }
 
@@ -166,6 +167,7 @@ impl NodeCore {
             before: Revision::new(&before, &change.base),
             after: Revision::new(self.store.committed(), &change.digest),
             continues: change.continues.clone(),
+            undoes: change.undoes.clone(),
             user: change.author.clone(),
             client: change.client.clone(),
             time: change.time,

@@ -105,6 +105,10 @@ impl NodeCore {
             self.alert(now, &happened, out);
         }
         self.journal.update_departures(&self.view, &lost, now.wall);
+        for node in &lost {
+            let name = self.name_of(*node);
+            self.problems.outages.forget_links(&name);
+        }
         if !lost.is_empty() {
             self.request_missing_events(out);
         }

@@ -193,6 +193,8 @@ pub struct Change {
     pub ends_migration: bool,
     /// The version that the previous commit of the same command has produced, or empty.
     pub continues: String,
+    /// The version of the change that this commit undoes, or empty.
+    pub undoes: String,
 }
 
 /// An action that a tool can request, either from the DC or from its local node daemon.

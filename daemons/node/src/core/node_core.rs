@@ -237,6 +237,7 @@ impl NodeCore {
                 self.handle_alert_result(now, &id, path, result, out)
             }
             Input::Observed(what) => {
+                self.note_outage(now, &what);
                 self.record_event(model::journal::JournalEntry { time: now.wall, what }, out);
             }
             Input::Peer { from, message } => self.handle_peer_message(now, from, message, out),

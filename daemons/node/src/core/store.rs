@@ -290,6 +290,7 @@ impl Store {
             client: client.to_owned(),
             time,
             continues: None,
+            undoes: None,
         };
         self.proposed.push_back(Proposed { document: Arc::new(document), digest, bytes });
         Ok(Some(entry))

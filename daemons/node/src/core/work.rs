@@ -216,7 +216,7 @@ impl Task {
                         &change.caller.user,
                         &client,
                         time,
-                        &change.continues,
+                        Some(&change),
                     )?;
                     store.set_bytes(bytes);
                     Ok(made)
@@ -236,7 +236,7 @@ impl Task {
                 for update in &wishes {
                     controller_updates::apply_update(&mut document, update);
                 }
-                let made = propose(store, document, "hacluster", &client, time, "");
+                let made = propose(store, document, "hacluster", &client, time, None);
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Decide { decisions, seed, client, time } => {
@@ -246,7 +246,7 @@ impl Task {
                     controller_updates::restore(&mut document, seed);
                 }
                 decisions.write_next(&mut document);
-                let made = propose(store, document, "hacluster", &client, time, "");
+                let made = propose(store, document, "hacluster", &client, time, None);
                 TaskResult::Change { requester: Requester::Controller, made, offered_by: None }
             }
             Self::Apply { data, proposal } => {
@@ -269,15 +269,17 @@ fn propose(
     author: &str,
     client: &str,
     time: WallTime,
-    continues: &str,
+    request: Option<&Change>,
 ) -> Result<Option<Proposal>, Outcome> {
     cib::move_over::normalize(&mut document);
     let change = store
         .propose(document, author, client, time)
         .map_err(|error| Outcome::refused(ExitCode::DataErr, error.to_string()))?;
     Ok(change.map(|mut change| {
-        change.continues =
-            (1..=VERSION_LENGTH_MAX).contains(&continues.len()).then(|| continues.to_owned());
+        let version =
+            |text: &String| (1..=VERSION_LENGTH_MAX).contains(&text.len()).then(|| text.clone());
+        change.continues = request.and_then(|one| version(&one.continues));
+        change.undoes = request.and_then(|one| version(&one.undoes));
         let digest = change.digest.clone();
         Proposal { entry: store::encode(&Entry::Config(change)), digest }
     }))

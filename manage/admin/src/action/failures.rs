@@ -18,15 +18,31 @@ impl EarlierFailures {
         }
     }
 
-    /// Describes the new failures: first those that leave a resource down or unstoppable, and then
-    /// the others.
+    /// Returns `true` if the same operation had failed on the same node before the change, too.
+    fn has_repeated(&self, failed: &FailedOperation) -> bool {
+        let is_same = |one: &FailedOperation| one.key == failed.key && one.node == failed.node;
+        matches!(self, Self::Known(all) if all.iter().any(is_same))
+    }
+
+    /// Describes the new failures: first those that leave a resource down, unpromoted or
+    /// unstoppable, and then the others.
     pub(super) fn new_in(&self, status: &Status) -> (Vec<String>, Vec<String>) {
         let (mut lasting, mut others) = (Vec::new(), Vec::new());
         for failed in status.failed_operations.iter().filter(|one| !self.contains(one)) {
             let FailedOperation { resource, task, node, .. } = failed;
             let id = model::base_id(resource);
             let is_down = || status::facts::nodes_of(status, id).is_empty();
-            let is_lasting = task == "stop" || (task == "start" && is_down());
+            let is_unpromoted = || {
+                let services = status::services::all(status);
+                let mut instances = services.iter().flat_map(|one| &one.instances);
+                !instances
+                    .any(|one| one.configured_id() == id && one.role == "Promoted" && !one.failed)
+            };
+            let is_lasting = match task.as_str() {
+                "start" => is_down(),
+                "promote" => is_unpromoted() && !self.has_repeated(failed),
+                task => task == "stop",
+            };
             let list = if is_lasting { &mut lasting } else { &mut others };
             list.push(format!("The {task} of {id} failed on {node}."));
         }
@@ -74,5 +90,8 @@ mod tests {
         assert_eq!(counts(EarlierFailures::Known(running.failed_operations), &down), (1, 0));
         assert_eq!(counts(EarlierFailures::Before(1000), &down), (2, 0));
         assert_eq!(counts(EarlierFailures::Before(1001), &down), (0, 0));
+        let mut unpromoted = cluster(0);
+        unpromoted.failed_operations[0].task = "promote".to_owned();
+        assert_eq!(counts(EarlierFailures::Known(Vec::new()), &unpromoted), (1, 0));
     }
 }

@@ -34,6 +34,7 @@ use serde::{Deserialize, Serialize};
 
 pub use assume::Assumption;
 pub use error::{ActionError, FieldError};
+pub(crate) use outcome::OwnChanges;
 pub use perform::{Done, Modifiers};
 pub use quorum::of_missing_nodes;
 pub use remedies::of_remedy;
@@ -124,7 +125,7 @@ impl Session {
     /// Returns [`crate::Error::Timeout`] if the cluster is still busy after ten minutes.
     pub fn settle(&mut self, change: &Change) -> Result {
         if self.is_watched(change)
-            && let Some(obstacle) = self.await_idle()?
+            && let Some(obstacle) = self.await_idle(None)?
         {
             self.warn_of_obstacle(&obstacle);
         }
@@ -154,11 +155,14 @@ impl Session {
         on_applied: impl FnOnce(),
     ) -> Result {
         let expectation = self.is_watched(change).then(|| self.expectation(plan));
-        self.apply_checked(change)?;
+        self.own_changes = expectation.as_ref().map(|_| OwnChanges::default());
+        let applied = self.apply_checked(change);
+        let own = self.own_changes.take().unwrap_or_default();
+        applied?;
         on_applied();
         let Some(expectation) = expectation else { return Ok(()) };
-        let obstacle = self.await_idle()?;
-        self.check_outcome(&expectation, obstacle)
+        let obstacle = self.await_idle(Some(&expectation))?;
+        self.check_outcome(&expectation, &own, obstacle)
     }
 
     fn is_watched(&self, change: &Change) -> bool {

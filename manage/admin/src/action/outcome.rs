@@ -1,12 +1,14 @@
 //! Checks that the cluster has reached the state that a change was meant to produce.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use model::base_id;
+use cib::Element;
+use model::{Score, base_id};
+use pcs::undo::Footprint;
 use pengine::PlannedAction;
 use pengine::status::Status;
 use status::problem::{ObjectKind, Problem, ProblemKind, Severity};
-use status::services;
+use status::services::{self, Service};
 
 use super::failures::EarlierFailures;
 use crate::plan::Plan;
@@ -14,10 +16,52 @@ use crate::progress::PendingActions;
 use crate::status::StatusRequest;
 use crate::{Error, Progress, Result, Session};
 
+/// The number of failures of a resource on one node after which a change no longer waits for it.
+const LOOP_FAILURES: i64 = 3;
+
+/// The commits of a change that is being watched.
+#[derive(Debug, Default)]
+pub(crate) struct OwnChanges {
+    footprint: Footprint,
+    /// The CIB after the last commit.
+    result: Option<Element>,
+}
+
+impl OwnChanges {
+    pub(crate) fn add(&mut self, before: &Element, after: &Element) {
+        self.footprint.add(before, after);
+        self.result = Some(after.clone());
+    }
+
+    /// Returns the names of the changed settings that another change has modified since.
+    fn overridden_in(&self, now: &Element) -> Vec<String> {
+        let result = self
+            .result
+            .as_ref()
+            .filter(|one| one.child("configuration") != now.child("configuration"));
+        result.map_or_else(Vec::new, |result| self.footprint.overlap(&Footprint::of(result, now)))
+    }
+}
+
+/// Returns the fail count of each primitive on each node, except the infinite ones.
+fn fail_counts(status: &Status) -> BTreeMap<(String, String), i64> {
+    let finite = status.fail_counts.iter().filter(|one| one.count < Score::INFINITY.value().into());
+    finite.map(|one| ((base_id(&one.resource).to_owned(), one.node.clone()), one.count)).collect()
+}
+
+fn is_disabled(service: &Service<'_>) -> bool {
+    service.instances.iter().all(|one| one.target_role.as_deref() == Some("Stopped"))
+}
+
 /// The facts from before a change by which its outcome is judged.
 #[derive(Debug)]
 pub(super) struct Expectation {
     failures: EarlierFailures,
+    fail_counts: BTreeMap<(String, String), i64>,
+    /// For each service, `true` if it was disabled.
+    disabled: BTreeMap<String, bool>,
+    /// The nodes that were not in standby.
+    available: BTreeSet<String>,
     /// The services that were down already, and that the plan does not start. `None` if the cluster
     /// could not be read, and so is about to start.
     excused: Option<BTreeSet<String>>,
@@ -29,8 +73,13 @@ impl Expectation {
         let down = services::all(status).into_iter().filter(|one| {
             one.is_missing() && !one.instances.iter().any(|i| started.contains(i.configured_id()))
         });
+        let role = |one: &Service<'_>| (one.id.to_owned(), is_disabled(one));
+        let available = status.nodes.iter().filter(|node| !node.standby);
         Self {
             failures: EarlierFailures::Known(status.failed_operations.clone()),
+            fail_counts: fail_counts(status),
+            disabled: services::all(status).iter().map(role).collect(),
+            available: available.map(|node| node.name.clone()).collect(),
             excused: Some(down.map(|one| one.id.to_owned()).collect()),
         }
     }
@@ -43,10 +92,40 @@ impl Expectation {
         down.map(|one| one.id).filter(|id| !excused.contains(*id)).collect()
     }
 
+    /// Returns the primitives that have failed several times on one node since the change. Each has
+    /// `true` unless it had done so before, too.
+    fn looping(&self, status: &Status) -> BTreeMap<String, bool> {
+        let all = fail_counts(status).into_iter().filter_map(|(key, count)| {
+            let before = self.fail_counts.get(&key).copied().unwrap_or_default();
+            (count - before >= LOOP_FAILURES).then_some((key.0, before < LOOP_FAILURES))
+        });
+        all.collect()
+    }
+
+    /// Returns the services that the change has told to start, stop or leave a node, and that stay
+    /// as they are because the cluster does not manage them.
+    fn left_unmanaged<'a>(&self, status: &'a Status) -> Vec<&'a str> {
+        let emptied =
+            status.nodes.iter().filter(|one| one.standby && self.available.contains(&one.name));
+        let emptied: BTreeSet<&String> = emptied.map(|node| &node.name).collect();
+        let is_left = |service: &Service<'_>| {
+            let mut unmanaged = service.instances.iter().filter(|one| !one.managed);
+            let is_active = service.instances.iter().any(|one| !one.nodes.is_empty());
+            match (self.disabled.get(service.id), is_disabled(service)) {
+                (Some(false), true) => unmanaged.any(|one| !one.nodes.is_empty()),
+                (Some(true), false) if !is_active => unmanaged.next().is_some(),
+                _ => unmanaged.flat_map(|one| &one.nodes).any(|node| emptied.contains(node)),
+            }
+        };
+        services::all(status).into_iter().filter(is_left).map(|one| one.id).collect()
+    }
+
     /// Returns `true` if one of the actions that the cluster still plans concerns a service that
-    /// was not down already.
+    /// was not down or failing already.
     fn has_work_left(&self, status: &Status, planned: &[PlannedAction]) -> bool {
-        let subjects: BTreeSet<&str> = planned.iter().map(|one| base_id(&one.subject)).collect();
+        let looping = self.looping(status);
+        let subjects = planned.iter().map(|one| base_id(&one.subject));
+        let subjects: BTreeSet<&str> = subjects.filter(|id| !looping.contains_key(*id)).collect();
         let is_excused = |id: &str| self.excused.as_ref().is_some_and(|all| all.contains(id));
         let services = services::all(status).into_iter().filter(|one| !is_excused(one.id));
         services.flat_map(|one| one.instances).any(|one| subjects.contains(one.configured_id()))
@@ -74,9 +153,26 @@ impl Session {
             Ok(state) => Expectation::of(&state.snapshot.status, &started),
             Err(_) => {
                 let failures = EarlierFailures::Before(status::clock::scheduler().0.secs());
-                Expectation { failures, excused: None }
+                Expectation {
+                    failures,
+                    excused: None,
+                    ..Expectation::of(&Status::default(), &started)
+                }
             }
         }
+    }
+
+    /// Returns `true` if the cluster is busy with a resource that keeps failing, so that it would
+    /// not become idle. A resource that failed like this before must not cut other actions short.
+    pub(super) fn is_looping(&mut self, expected: &Expectation) -> Result<bool> {
+        let status = self.state(&StatusRequest::default())?.snapshot.status;
+        let looping = expected.looping(&status);
+        if looping.is_empty() || looping.values().any(|is_new| *is_new) {
+            return Ok(!looping.is_empty());
+        }
+        let cib = self.cib()?;
+        let planned = PendingActions::of(&self.without_false_changes(cib)).planned;
+        Ok(!expected.has_work_left(&status, &planned))
     }
 
     /// Fails if the cluster has not reached the intended state, and warns of the failures that it has
@@ -84,6 +180,7 @@ impl Session {
     pub(super) fn check_outcome(
         &mut self,
         expected: &Expectation,
+        own: &OwnChanges,
         obstacle: Option<String>,
     ) -> Result {
         // The change may have stopped the cluster on this node.
@@ -94,6 +191,13 @@ impl Session {
         let (mut failures, others) = expected.failures.new_in(status);
         others.iter().for_each(|text| self.warn(Progress::Action(format!("Warning: {text}"))));
         let missing = expected.missing(status);
+        let looping = expected.looping(status).into_iter().filter(|(_, is_new)| *is_new);
+        failures.extend(looping.map(|(id, _)| format!("{id} keeps failing.")));
+        let overridden = own.overridden_in(&self.configuration()?);
+        if !overridden.is_empty() {
+            let names = pcs::text::quoted(&overridden);
+            failures.push(format!("Another change has modified {names} meanwhile."));
+        }
         if let Some(reason) = obstacle {
             let cib = self.cib()?;
             let planned = PendingActions::of(&self.without_false_changes(cib)).planned;
@@ -108,7 +212,18 @@ impl Session {
                 && problem.message.names(ObjectKind::Resource).any(|id| missing.contains(&id))
         });
         failures.extend(outages.map(|problem| format!("{}.", problem.message)));
-        if failures.is_empty() { Ok(()) } else { Err(Error::OperationsFailed { failures }) }
+        if !failures.is_empty() {
+            return Err(Error::OperationsFailed { failures });
+        }
+        match expected.left_unmanaged(status).as_slice() {
+            [] => Ok(()),
+            ids => Err(Error::Blocked {
+                reason: format!(
+                    "it does not start or stop {}, because of maintenance or is-managed=false",
+                    pcs::text::quoted(ids)
+                ),
+            }),
+        }
     }
 }
 
@@ -146,5 +261,25 @@ mod tests {
         assert!(!is_missing(&down, &[], &down));
         assert!(!is_missing(&running, &[], &disabled));
         assert!(!is_missing(&down, &["web"], &running));
+    }
+
+    #[test]
+    fn an_unmanaged_service_counts_only_if_the_change_needs_an_action_on_it() {
+        let unmanaged = |role, operation, standby| {
+            let mut status = cluster(role, operation);
+            (status.resources[0].managed, status.nodes[0].standby) = (false, standby);
+            status
+        };
+        let is_left = |before: &Status, after: &Status| {
+            Expectation::of(before, &BTreeSet::new()).left_unmanaged(after) == ["web"]
+        };
+        let (running, disabled) = (cluster("Started", "start"), cluster("Stopped", "stop"));
+        assert!(is_left(&running, &unmanaged("Stopped", "start", false)));
+        assert!(is_left(&running, &unmanaged("Started", "start", true)));
+        assert!(is_left(&disabled, &unmanaged("Started", "stop", false)));
+        assert!(!is_left(&running, &unmanaged("Started", "start", false)));
+        assert!(!is_left(&running, &disabled));
+        let stuck = unmanaged("Stopped", "start", true);
+        assert!(!is_left(&stuck, &stuck));
     }
 }

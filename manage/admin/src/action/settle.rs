@@ -6,6 +6,7 @@ use client::live::LiveError;
 use status::live::{LiveInfo, Wait};
 use status::problem::ProblemKind;
 
+use super::outcome::Expectation;
 use crate::progress::PendingActions;
 use crate::wait::time_to_retry;
 use crate::{Error, Progress, Result, Session};
@@ -53,12 +54,12 @@ fn obstacle(info: &LiveInfo, is_idle: bool) -> Option<(String, Duration)> {
 
 impl Session {
     /// Waits until the cluster is idle, has stopped on this node, or cannot act. In the last case,
-    /// returns the obstacle.
-    pub(super) fn await_idle(&mut self) -> Result<Option<String>> {
+    /// returns the obstacle. With `expected`, a resource that keeps failing ends the wait, too.
+    pub(super) fn await_idle(&mut self, expected: Option<&Expectation>) -> Result<Option<String>> {
         // The change may have stopped or replaced the daemon behind the connection.
         self.disconnect();
         self.invalidate_cache();
-        match self.poll_until_idle() {
+        match self.poll_until_idle(expected) {
             Err(error) if error.exit_code() == model::ExitCode::Disconnect => Ok(None),
             result => result,
         }
@@ -69,7 +70,7 @@ impl Session {
         self.warn(Progress::Action(text));
     }
 
-    fn poll_until_idle(&mut self) -> Result<Option<String>> {
+    fn poll_until_idle(&mut self, expected: Option<&Expectation>) -> Result<Option<String>> {
         let begin = Instant::now();
         let (mut blocked_since, mut reported) = (None, None);
         while begin.elapsed() < SETTLE_TIMEOUT {
@@ -94,6 +95,11 @@ impl Session {
                         cluster.pause(INTERVAL / 4);
                     }
                 }
+            }
+            if let Some(expected) = expected
+                && self.is_looping(expected).unwrap_or(false)
+            {
+                return Ok(None);
             }
             if !is_idle && self.observer().wants_pending_actions() {
                 let cib = self.cib()?;

@@ -1,5 +1,6 @@
 //! Finds past changes in the records and the checkpoints of this node.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
@@ -97,6 +98,38 @@ impl Archive {
         Ok(commits)
     }
 
+    /// Returns the versions of the changes after `version` and up to `newest`, newest first. A change
+    /// that was undone and its undo are left out.
+    ///
+    /// # Errors
+    /// Returns an error if this node lacks the record of a commit in between.
+    pub(super) fn lasting_changes_since(
+        &self,
+        version: ConfigVersion,
+        mut newest: ConfigVersion,
+    ) -> Result<Vec<ConfigVersion>, UndoError> {
+        let versions = |version| -> Result<Vec<ConfigVersion>, UndoError> {
+            Ok(self.commits(version)?.iter().map(|one| version_of(&one.after)).collect())
+        };
+        let own = versions(version)?;
+        let first = own.first().copied().unwrap_or(version);
+        let (mut seen, mut lasting) = (BTreeSet::from_iter(own), Vec::new());
+        while newest > first {
+            let record = self.record(newest)?;
+            if !seen.contains(&newest) {
+                seen.extend(versions(newest)?);
+                let undone = record.undoes.as_ref().and_then(|text| text.parse().ok());
+                match undone.filter(|undone| *undone > first && !seen.contains(undone)) {
+                    Some(undone) => seen.extend(versions(undone)?),
+                    None => lasting.push(newest),
+                }
+            }
+            let earlier = Some(version_of(&record.before)).filter(|earlier| *earlier < newest);
+            newest = earlier.ok_or(UndoError::Missing(newest))?;
+        }
+        Ok(lasting)
+    }
+
     /// Loads the change that has produced `version`, with all commits of its command.
     pub(super) fn change(&self, version: ConfigVersion) -> Result<PastChange, UndoError> {
         let commits = self.commits(version)?;
@@ -170,6 +203,7 @@ mod tests {
             before: revision(before),
             after: revision(after),
             continues: continues.map(|epoch| format!("0.{epoch}")),
+            undoes: None,
             user: "root".to_owned(),
             client: client.to_owned(),
             time: model::WallTime(0),
@@ -224,6 +258,26 @@ mod tests {
         assert!(
             matches!(archive.newest_change(version(8)), Err(UndoError::Missing(one)) if one.epoch == 7)
         );
+    }
+
+    #[test]
+    fn a_change_and_its_undo_cancel_each_other() {
+        let directory = tempfile::tempdir().unwrap();
+        let commits =
+            Vec::from_iter((1..7).map(|at| (at, at + 1, "a/pcs", (at == 4).then_some(4))));
+        let mut archive = archive(directory.path(), &commits, &[]);
+        archive.records[3].undoes = Some("0.3".to_owned());
+        archive.records[5].undoes = Some("0.5".to_owned());
+        let since = |archive: &Archive, epoch, newest| {
+            let all = archive.lasting_changes_since(version(epoch), version(newest)).ok()?;
+            Some(Vec::from_iter(all.iter().map(|one| one.epoch)))
+        };
+        assert_eq!(since(&archive, 2, 3), Some(vec![3]));
+        assert_eq!(since(&archive, 2, 6), Some(vec![6]));
+        assert_eq!(since(&archive, 2, 7), Some(vec![6, 3]));
+        assert_eq!(since(&archive, 6, 7), Some(vec![7]));
+        archive.records.remove(4);
+        assert_eq!(since(&archive, 2, 7), None);
     }
 
     #[test]

@@ -13,7 +13,7 @@ use cib::Element;
 use client::agent_files;
 use model::journal::split_client;
 use pcs::resource;
-use pcs::undo::{self, Conflict};
+use pcs::undo::{self, Conflict, Footprint};
 
 pub(crate) use archive::Archive;
 use archive::{PastChange, version_of};
@@ -50,6 +50,12 @@ impl PastChange {
         let is_unchanged =
             |last| self.reversed_in(last).is_ok_and(|result| is_equal(&result, last));
         !self.steps.last().is_some_and(|(_, last)| is_unchanged(last))
+    }
+
+    fn footprint(&self) -> Footprint {
+        let mut footprint = Footprint::default();
+        self.steps.iter().for_each(|(before, after)| footprint.add(before, after));
+        footprint
     }
 
     /// Returns the version, the time, the author and the differences, with secrets masked.
@@ -93,6 +99,24 @@ fn conflicting_change(archive: &Archive, change: &PastChange, now: &Element) -> 
         version = version_of(&record.before);
     }
     None
+}
+
+/// Returns the newest lasting change that has touched the same settings as `change`, with their
+/// names. The present values cannot show that, because it may have set the same ones again.
+fn overlapping_change(
+    archive: &Archive,
+    change: &PastChange,
+    newest: ConfigVersion,
+) -> Result<Option<(PastChange, Vec<String>)>, UndoError> {
+    let own = change.footprint();
+    for version in archive.lasting_changes_since(version_of(&change.last.after), newest)? {
+        let later = archive.change(version)?;
+        let names = own.overlap(&later.footprint());
+        if !names.is_empty() && later.has_effect() {
+            return Ok(Some((later, names)));
+        }
+    }
+    Ok(None)
 }
 
 /// Returns the ids of the parameters whose values `cibsecret` keeps in files.
@@ -147,11 +171,15 @@ impl Session {
             })
         };
         let result = reverse(&now)?;
-        if result.child("configuration") == now.child("configuration") {
+        if is_equal(&result, &now) {
             return Err(Error::Undo(match past.has_effect() {
                 true => UndoError::AlreadyReversed { change },
                 false => UndoError::NoEffect { change },
             }));
+        }
+        if let Some((later, names)) = overlapping_change(&archive, &past, newest)? {
+            let (later, conflict) = (Some(later.describe(&running)), Conflict::Changed(names));
+            return Err(UndoError::Conflict { change, later, conflict }.into());
         }
         self.check_change(|env| undo::apply(env, &result, force))?;
         self.report_step(Progress::Action(format!("Undoing {change}")));
@@ -170,7 +198,10 @@ impl Session {
                     UndoError::Conflict { change: change.clone(), later: None, conflict }
                 })?;
             let result = reverse(&present)?;
-            session.change(|env| undo::apply(env, &result, force))
+            session.undone_change = Some(version_of(&past.last.after));
+            let committed = session.change(|env| undo::apply(env, &result, force));
+            session.undone_change = None;
+            committed
         })?;
         Ok(change)
     }

@@ -1,14 +1,17 @@
 //! Reverses one change of the configuration, and keeps the changes that came after it.
 
+mod footprint;
 mod merge;
 #[cfg(test)]
 mod tests;
+mod tree;
 
 use std::collections::BTreeSet;
 
 use cib::Element;
 use cib::validate::{self, Level};
 
+pub use footprint::Footprint;
 pub use merge::without_empty_containers;
 
 use crate::environment::Environment;

@@ -68,9 +68,30 @@ fn a_later_change_of_the_same_thing_is_a_conflict() {
         ("a b:x=1", "a", "a b:y=1", "b"),
         ("a", "g(a)", "g(a b)", "b"),
         ("g(a b c)", "g(b a c)", "g(c b a)", "the order in g"),
+        ("g(a b)", "g(b a)", "g(b c a)", "the order in g"),
     ] {
         let result = reverse(&cib(before, ""), &cib(after, ""), &cib(now, ""));
         assert_eq!(result, Err(Conflict::Changed(vec![name.to_owned()])), "{after} / {now}");
+    }
+}
+
+#[test]
+fn changes_overlap_if_they_touch_the_same_setting_or_replace_its_owner() {
+    for (before, after, later, names) in [
+        ("a", "a:x=1", "a:", "x of a"),
+        ("a:x=1", "a:x=2", "a:x=1", "x of a"),
+        ("a", "a b:x=1", "a", "b"),
+        ("a b:x=1", "a b:", "a", "x of b"),
+        ("g(a b)", "g(b a)", "g(a b)", "g"),
+        ("a b", "g(a b)", "a b", "g"),
+        ("a", "a:x=1", "a:x=1:y=2", ""),
+        ("a", "a b", "a b:x=1", ""),
+        ("g(a b)", "g(a:x=1 b)", "a:x=1 b", ""),
+        ("g(a b)", "g(b a)", "g(b a c)", ""),
+    ] {
+        let [old, new, last] = [before, after, later].map(|one| cib(one, ""));
+        let overlap = Footprint::of(&old, &new).overlap(&Footprint::of(&new, &last));
+        assert_eq!(overlap.join(", "), names, "{before} / {after} / {later}");
     }
 }
 

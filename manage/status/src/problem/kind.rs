@@ -45,6 +45,8 @@ pub enum ProblemKind {
     PartialConnectivity,
     /// One of the links between the nodes does not work.
     LinkDown,
+    /// A link or a load-balanced server has failed several times within a short time.
+    Flapping,
     /// A node has no connection to the quorum device.
     QuorumDeviceUnreachable,
     /// The quorum device reports an error, or sends malformed messages.

@@ -13,7 +13,7 @@ use crate::core::alerts;
 use crate::core::host_facts::Incident;
 use crate::core::interface::Output;
 use crate::core::node_core::NodeCore;
-use crate::core::state::AlertFailure;
+use crate::core::state::{AlertFailure, EVENT_SHOWN_MS, FLAPPING_OUTAGES, Watched};
 
 impl NodeCore {
     /// Reports a one-off warning about this node in `pcs status`, the system log and the event
@@ -92,6 +92,46 @@ impl NodeCore {
             } else {
                 tracing::warn!("{problem}");
             }
+        }
+    }
+
+    /// Warns of a link or a server that keeps failing, because its state alone looks steady.
+    pub(in crate::core) fn note_outage(&mut self, now: Now, event: &JournalEvent) {
+        let (what, is_up, subject, name) = if let JournalEvent::Link { node, peer, link, up } =
+            event
+            && self.view.members.values().any(|member| member.name == *peer)
+        {
+            // Both ends use the same words, so that their reports are merged.
+            let [first, second] = [node.min(peer), node.max(peer)].map(|one| one.as_str());
+            let name = text!(
+                "link {link} between {first} and {second}",
+                link = Text::quote(link),
+                first = Text::node(first),
+                second = Text::node(second)
+            );
+            let what = Watched::Link { peer: peer.to_string(), number: *link };
+            (what, *up, Subject::Cluster, name)
+        } else if let JournalEvent::Server { resource, server, up, .. } = event {
+            let name = text!(
+                "server {server} of director {id}",
+                server = Text::server(server),
+                id = Text::resource(resource.as_str())
+            );
+            let what = Watched::Server { director: resource.to_string(), address: server.clone() };
+            (what, *up, Subject::Server(server.clone()), name)
+        } else {
+            return;
+        };
+        if self.problems.outages.note(now.monotonic, what, is_up) {
+            let message = text!(
+                "{name} has failed at least {count} times within {minutes} minutes",
+                name,
+                count = FLAPPING_OUTAGES,
+                minutes = Text::quote(EVENT_SHOWN_MS / 60_000)
+            );
+            let problem = Problem::new(ProblemKind::Flapping, Severity::Warning, subject, message)
+                .with_remedy(Remedy::run("See when", ["pcs", "status", "history"]));
+            self.problems.host.record_event(now, problem);
         }
     }
 

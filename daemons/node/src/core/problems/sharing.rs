@@ -10,11 +10,12 @@ pub(super) const ATTRIBUTE: &str = "#troubles";
 
 /// The problem kinds whose messages name all nodes involved. The message of any other kind is about
 /// the node that reports it.
-const SELF_CONTAINED: [ProblemKind; 4] = [
+const SELF_CONTAINED: [ProblemKind; 5] = [
     ProblemKind::KeyMismatch,
     ProblemKind::ClusterNameMismatch,
     ProblemKind::VersionMismatch,
     ProblemKind::LinkDown,
+    ProblemKind::Flapping,
 ];
 
 /// A problem as it is sent to other members. Earlier versions know only the first three fields.

@@ -15,6 +15,7 @@ pub(in crate::core) struct Problems {
     pub(in crate::core) partition: ProblemTracker,
     pub(in crate::core) wait_starts: WaitStarts,
     pub(in crate::core) alert_failures: AlertFailures,
+    pub(in crate::core) outages: super::Outages,
 }
 
 /// The last failure of an alert agent for one recipient.
