@@ -1,6 +1,7 @@
 //! Simulates `cleanup` and `refresh` on the status section of a CIB.
 
 use cib::Element;
+use model::OperationName;
 
 /// The expected result of a cleanup or a refresh.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -53,10 +54,12 @@ fn drop_failure(history: &mut Element) -> bool {
 /// state that was recorded last, so the history is kept without its failures.
 ///
 /// `resource` limits the change to one resource and its members, and `node` limits it to one node.
+/// `operation` limits the fail counts that are cleared, as in the cluster.
 pub fn forget(
     cib: &mut Element,
     resource: Option<&str>,
     node: Option<&str>,
+    operation: Option<&OperationName>,
     only_failed: bool,
 ) -> Forgotten {
     let mut result = Forgotten::default();
@@ -65,6 +68,7 @@ pub fn forget(
         let base = model::base_id(id);
         primitives.as_ref().is_none_or(|all| all.iter().any(|primitive| primitive == base))
     };
+    let suffix = operation.map(|operation| format!("#{operation}"));
     let Some(status) = cib.child_mut("status") else { return result };
     for state in status.children_mut() {
         if node.is_some_and(|node| state.get("uname") != Some(node)) {
@@ -80,9 +84,9 @@ pub fn forget(
                     .strip_prefix("fail-count-")
                     .or_else(|| name.strip_prefix("last-failure-"))
                     .map(|rest| rest.split('#').next().unwrap_or(rest));
-                let is_cleared = of.is_some_and(is_selected);
-                result.has_probes |= is_cleared;
-                !is_cleared
+                let is_selected = of.is_some_and(is_selected);
+                result.has_probes |= is_selected;
+                !is_selected || suffix.as_ref().is_some_and(|suffix| !name.ends_with(suffix))
             });
         }
         let Some(resources) = state.at_mut(&["lrm", "lrm_resources"]) else { continue };
@@ -121,9 +125,21 @@ mod tests {
             entries.collect::<Vec<_>>().concat()
         ))
         .unwrap();
-        let has_probes = forget(&mut cib, only, None, only_failed).has_probes;
+        let has_probes = forget(&mut cib, only, None, None, only_failed).has_probes;
         let all = cib.child("status").into_iter().flat_map(cib::Element::descendants);
         (all.filter_map(cib::Element::id).collect::<Vec<_>>().join(" "), has_probes)
+    }
+
+    #[test]
+    fn the_cleanup_of_one_operation_keeps_the_other_fail_counts() {
+        let mut cib = cib::parse(
+            "<cib><status><node_state><transient_attributes><instance_attributes>\
+             <nvpair id='s' name='fail-count-A#start_0'/><nvpair id='m' name='fail-count-A#monitor_10'/>\
+             </instance_attributes></transient_attributes></node_state></status></cib>",
+        )
+        .unwrap();
+        forget(&mut cib, None, None, Some(&model::OperationName::new("monitor", 10)), true);
+        assert_eq!(Vec::from_iter(cib.descendants().filter_map(cib::Element::id)), ["s"]);
     }
 
     const FAILURE: (&str, &str, u8, u8, u8) = ("A_last_failure_0", "monitor", 10, 5, 7);

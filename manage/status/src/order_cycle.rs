@@ -8,8 +8,9 @@ use model::base_id;
 use pengine::PlannedAction;
 use pengine::explain::Explanation;
 
-use crate::problem::Remedy;
+use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::root_cause::{RootCause, Verdict};
+use crate::text;
 
 /// The beginning or end of an action that constraints can order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,16 +56,35 @@ pub(crate) fn verdict<'a, 'b: 'a>(
 /// A cycle of resources that order constraints make wait for each other. It is derived from the
 /// configuration, regardless of the resources' current state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OrderCycle {
+struct OrderCycle {
     /// The IDs of the primitives in the cycle.
-    pub resources: Vec<String>,
+    resources: Vec<String>,
     /// The IDs of the order constraints that form the cycle.
-    pub constraints: Vec<String>,
+    constraints: Vec<String>,
+}
+
+/// Returns a problem for each ordering cycle in a configuration.
+pub fn problems(document: &Element, severity: Severity) -> Vec<Problem> {
+    let problem = |OrderCycle { resources, constraints }: &OrderCycle| {
+        let effect = match resources.len() {
+            1 => "waits for itself, so it does not start",
+            _ => "wait for each other, so none of them starts",
+        };
+        let names = Text::resources(resources);
+        let ids = Text::join(constraints.iter().map(Text::constraint), ", ");
+        let message =
+            text!("{names} {effect}: the order constraints are {ids}", names, effect, ids);
+        let remedy =
+            Remedy::run("Remove one", ["pcs", "constraint", "delete", constraints.last()?]);
+        let subject = Subject::Resource(resources.first()?.clone());
+        Some(Problem::new(ProblemKind::OrderCycle, severity, subject, message).with_remedy(remedy))
+    };
+    find_cycles(document).iter().filter_map(problem).collect()
 }
 
 /// Finds the ordering cycles in a configuration. Once the resources of a cycle are stopped, none of
 /// them starts again.
-pub fn find_cycles(document: &Element) -> Vec<OrderCycle> {
+fn find_cycles(document: &Element) -> Vec<OrderCycle> {
     let all: BTreeSet<&str> = primitives(document).filter_map(Element::id).collect();
     let orders = OrderGraph::of(document, &all);
     let mut found: Vec<OrderCycle> = Vec::new();

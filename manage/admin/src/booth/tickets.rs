@@ -171,7 +171,9 @@ impl Session {
     fn edit_ticket(&mut self, edit: &TicketEdit) -> Result {
         if self.is_dry_run() {
             let (now, _) = status::clock::scheduler();
-            return self.simulate_event(|cib| cib::tickets::apply(cib, edit, now));
+            let event = |cib: &mut cib::Element| cib::tickets::apply(cib, edit, now);
+            self.check_planned_event(event)?;
+            return self.simulate_event(event);
         }
         self.invalidate_cache();
         match self.cluster()?.change_ticket(edit).map_err(Error::Commit)? {

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use cib::Element;
 use model::{Interval, Score};
 use pengine::explain::{BuiltIn, Cause, Explanation, InactionReason, NodeScoreBreakdown};
-use status::order_cycle::{OrderCycle, find_cycles};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
 
@@ -14,7 +13,7 @@ use super::facts::Facts;
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
     let placements: BTreeMap<&str, &Explanation> =
         facts.placements.iter().map(|one| (one.resource.as_str(), one)).collect();
-    let mut problems: Vec<Problem> = find_cycles(&facts.cib).iter().filter_map(cycle).collect();
+    let mut problems = status::order_cycle::problems(&facts.cib, Severity::Critical);
     for primitive in cib::resources::primitives(&facts.cib) {
         let primitive = status::effective::with_template(&facts.cib, primitive);
         let Some(id) = primitive.id().filter(|_| !pcs::resource::is_stonith(&primitive)) else {
@@ -34,19 +33,6 @@ pub(super) fn check(facts: &Facts) -> Vec<Problem> {
 fn warning(kind: ProblemKind, id: &str, message: Text, remedy: Remedy) -> Problem {
     let subject = Subject::Resource(id.to_owned());
     Problem::new(kind, Severity::Warning, subject, message).with_remedy(remedy)
-}
-
-fn cycle(OrderCycle { resources, constraints }: &OrderCycle) -> Option<Problem> {
-    let effect = match resources.len() {
-        1 => "waits for itself, so it does not start",
-        _ => "wait for each other, so none of them starts",
-    };
-    let (names, ids) =
-        (Text::resources(resources), Text::join(constraints.iter().map(Text::constraint), ", "));
-    let message = text!("{names} {effect}: the order constraints are {ids}", names, effect, ids);
-    let remedy = Remedy::run("Remove one", ["pcs", "constraint", "delete", constraints.last()?]);
-    let problem = warning(ProblemKind::OrderCycle, resources.first()?, message, remedy);
-    Some(Problem { severity: Severity::Critical, ..problem })
 }
 
 fn unmonitored(id: &str, primitive: &Element) -> Option<Problem> {

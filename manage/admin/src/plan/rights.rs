@@ -27,6 +27,18 @@ impl Session {
         Ok(self.cluster()?.check_right(Right::Patch, Some(&patch))?)
     }
 
+    /// In the plan of a request, fails if the user may not make this change to the status section.
+    pub(crate) fn check_planned_event(&mut self, event: impl FnOnce(&mut Element)) -> Result {
+        if !self.checks_rights() {
+            return Ok(());
+        }
+        let before = self.cib()?;
+        let mut after = before.clone();
+        event(&mut after);
+        let patch = cib::patch::diff_unversioned(&before, &after);
+        Ok(self.cluster()?.check_right(Right::Patch, Some(&patch))?)
+    }
+
     fn checks_rights(&mut self) -> bool {
         self.is_live()
             && !self.host().endpoint.is_root()

@@ -1,6 +1,6 @@
 //! Forgets the failures or the whole operation history of resources.
 
-use model::ExitCode;
+use model::{ExitCode, OperationName};
 use pcs::history::{self, Forgotten};
 use wire::tools::action::{Kind, Target};
 
@@ -33,8 +33,11 @@ impl Session {
         }
         if self.is_dry_run() {
             let mut result = Forgotten::default();
+            let interval_ms = request.interval_ms.unwrap_or_default();
+            let operation =
+                request.operation.clone().map(|action| OperationName::new(action, interval_ms));
             self.simulate_event(|cib| {
-                result = history::forget(cib, resource, node, !request.refresh)
+                result = history::forget(cib, resource, node, operation.as_ref(), !request.refresh)
             })?;
             if let Some(dry_run) = self.dry_run().filter(|_| result.has_probes) {
                 dry_run.expect_probes();

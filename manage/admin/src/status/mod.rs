@@ -68,6 +68,11 @@ impl Session {
             crate::booth::add_details(&self.host().paths, &cib, &mut snapshot.tickets);
             last_known::add(&mut snapshot.status, &cib, now, &options);
         }
+        if self.is_filtered() {
+            // Access lists may hide the configuration of a resource, and show its history.
+            let running = snapshot.status.resources.iter_mut().filter(|one| one.active);
+            running.for_each(|one| one.orphaned = false);
+        }
         Ok(ClusterState { time: Time::from_unix_secs(now.secs()), cib, is_whole, snapshot, live })
     }
 

@@ -175,6 +175,10 @@ impl Diagnosis {
             let tickets = snapshot.tickets.iter().filter_map(Ticket::problem);
             diagnosis.add(tickets.filter(is_new).collect::<Vec<_>>(), listing);
             diagnosis.add(balancers::problems(cib, status), listing);
+            // The daemon reports a cycle once it blocks an action.
+            if diagnosis.problems().all(|one| one.kind != ProblemKind::OrderCycle) {
+                diagnosis.add(crate::order_cycle::problems(cib, Severity::Warning), listing);
+            }
         }
         diagnosis.add(failed, Listing::Elsewhere);
         diagnosis.add(fencing::problems(snapshot), Listing::Elsewhere);

@@ -7,7 +7,7 @@ use model::WallTime;
 use pengine::status::NodeStatus;
 
 use super::{balancers, fencing, health, placement};
-use crate::problem::{ObjectKind, Problem, ProblemKind};
+use crate::problem::{ObjectKind, Problem, ProblemKind, Severity};
 use crate::seen::ClusterSnapshot;
 
 /// A change of the configuration or of the nodes, as two whole CIBs.
@@ -40,6 +40,7 @@ pub fn created_problems(
         let mut problems = fencing::unfenceable(cib, status, None, now, will_be_online);
         problems.extend(balancers::problems(cib, status));
         problems.extend(health::problems(cib, status));
+        problems.extend(crate::order_cycle::problems(cib, Severity::Critical));
         let is_running = status.nodes.iter().any(|node| node.online && !node.shutdown);
         if is_running && (may_stop || placement::is_incomplete(status)) {
             problems.extend(placement::problems(cib, &snapshot, &[], now, options));

@@ -311,6 +311,18 @@ fn a_change_creates_only_the_outages_that_do_not_exist_yet() {
 }
 
 #[test]
+fn an_order_cycle_is_named_before_it_blocks_anything() {
+    let resources = primitive("a", &[]) + &primitive("b", &[]);
+    let history = started("a", DUMMY, 0) + &started("b", DUMMY, 0);
+    let running = Cluster { history, ..cluster(&resources) }.with_standby(&["n2"]);
+    let constraints =
+        "<rsc_order id='x' first='a' then='b'/><rsc_order id='y' first='b' then='a'/>";
+    let circular = Cluster { constraints, ..running.clone() };
+    assert_eq!(running.created_by(&circular), ["Critical OrderCycle a,b"]);
+    circular.check(&["Warning OrderCycle a,b"]);
+}
+
+#[test]
 fn a_failed_resource_is_the_cause_of_those_that_need_it() {
     let failed = Cluster {
         constraints: "<rsc_location id='l' rsc='a' node='n2' score='-INFINITY'/>\
