@@ -208,6 +208,11 @@ fn removed_and_router_lost(world: &mut World) -> TestResult {
     world.until_problem(other, Kind::NodeFenced, &[world.name(router)])?;
     world.until_output(other, "pcs status", &["pcs stonith confirm ser4"])?;
     world.wait_started(other, "power")?;
+    world.until_output(
+        other,
+        "pcs resource explain one",
+        &["one does not start, because it may"],
+    )?;
     ensure(world.host(REMOTE).is_up(), || "the removed node was fenced".to_owned())?;
     ensure(world.journal.count("one", "start begin")? == 1, || "it started twice".to_owned())?;
     world.crash(REMOTE)?;

@@ -76,6 +76,9 @@ pub struct AclView {
 pub struct SubjectView {
     /// The name of the user or group.
     pub id: String,
+    /// The name of the account, if it is not the id.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// The ids of the assigned roles.
     pub roles: Vec<String>,
 }
@@ -98,6 +101,9 @@ pub struct PermissionView {
     pub scope: String,
     /// The XPath expression, id or element name, depending on `scope`.
     pub target: String,
+    /// The attribute to which the permission is limited.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attribute: Option<String>,
 }
 
 /// Reads the ACL configuration from the CIB.
@@ -106,7 +112,11 @@ pub fn view(cib: &Element) -> AclView {
     let holders = |name| {
         let named = acls(cib).filter(|e| e.name() == name);
         named
-            .map(|e| SubjectView { id: id(e), roles: e.children_named("role").map(id).collect() })
+            .map(|e| SubjectView {
+                id: id(e),
+                name: e.get("name").map(str::to_owned),
+                roles: e.children_named("role").map(id).collect(),
+            })
             .collect()
     };
     let permission = |e: &Element| {
@@ -120,6 +130,7 @@ pub fn view(cib: &Element) -> AclView {
             kind: e.get("kind").unwrap_or_default().to_owned(),
             scope: scope.to_owned(),
             target: target.to_owned(),
+            attribute: e.get("attribute").map(str::to_owned),
         }
     };
     let role = |e: &Element| RoleView {

@@ -114,7 +114,10 @@ pub fn group(
             Fault::Quorum if runs_apart => {
                 (Vec::new(), ids(&|one| one.is_in_doubt() || one.is_missing()))
             }
-            Fault::Quorum => (ids(&|one| one.is_missing()), ids(&|one| one.is_in_doubt())),
+            Fault::Quorum => (
+                ids(&|one| one.is_missing() && !faults.broken.contains(one.id)),
+                ids(&|one| one.is_in_doubt()),
+            ),
             Fault::Node(node) => (sorted(named), ids(&|one| one.is_in_doubt() && one.is_on(node))),
             Fault::Unavailable(_) | Fault::Resource(_) | Fault::Single(_) => {
                 (sorted(named), Vec::new())

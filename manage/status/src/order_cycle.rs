@@ -19,6 +19,8 @@ enum Point {
     Started,
     Promote,
     Promoted,
+    /// The moment at which a resource set may begin.
+    Set,
 }
 
 type Vertex<'a> = (&'a str, Point);
@@ -166,6 +168,9 @@ impl<'a> OrderGraph<'a> {
             }
             return;
         }
+        let own = resource.children_named("meta_attributes");
+        let mut orders = own.filter_map(|set| crate::remedies::value(set, "ordered"));
+        let is_ordered = resource.name() == "group" && orders.all(model::is_true);
         let mut former = None;
         for member in members(resource) {
             self.add_resource(member, begins);
@@ -175,7 +180,7 @@ impl<'a> OrderGraph<'a> {
                 self.add((id, begin), (member, begin), None);
                 self.add((member, end), (id, end), None);
             }
-            if let Some(former) = former.filter(|_| resource.name() == "group") {
+            if let Some(former) = former.filter(|_| is_ordered) {
                 self.add((former, Point::Started), (member, Point::Start), None);
             }
             former = Some(member);
@@ -197,15 +202,18 @@ impl<'a> OrderGraph<'a> {
         for set in order.children_named("resource_set") {
             let Some((begin, end)) = points(set.get("action").unwrap_or("start")) else { return };
             let resources: Vec<&str> = set.children().filter_map(Element::id).collect();
-            for first in &before {
-                resources.iter().for_each(|then| self.add(*first, (*then, begin), id));
-            }
-            if set.get("sequential").is_none_or(model::is_true) {
+            let gate = (set.id().unwrap_or_default(), Point::Set);
+            before.iter().for_each(|first| self.add(*first, gate, id));
+            resources.iter().for_each(|then| self.add(gate, (*then, begin), None));
+            let is_on = |name| set.get(name).is_none_or(model::is_true);
+            if is_on("sequential") {
                 for pair in resources.windows(2) {
                     self.add((pair[0], end), (pair[1], begin), id);
                 }
             }
-            before = resources.into_iter().map(|one| (one, end)).collect();
+            // The next set waits for no particular resource if any one of them is enough.
+            let are_needed = is_on("sequential") || is_on("require-all") || resources.len() == 1;
+            before = resources.into_iter().filter(|_| are_needed).map(|one| (one, end)).collect();
         }
     }
 
@@ -283,6 +291,29 @@ mod tests {
         assert_eq!(find_cycles(&line), [""; 0]);
         let closed = line + &order("ca", "c", "a") + &order("ed", "e", "d");
         assert_eq!(find_cycles(&closed), ["a b c: ab bc ca", "d e: de ed"]);
+    }
+
+    #[test]
+    fn only_an_order_that_must_be_kept_closes_a_cycle() {
+        let has_cycle = |ordered: bool, constraint: &str| {
+            let text = format!(
+                "<cib><configuration><resources><primitive id='c'/><group id='g'><meta_attributes>\
+                 <nvpair name='ordered' value='{ordered}'/></meta_attributes><primitive id='a'/>\
+                 <primitive id='b'/></group></resources><constraints>{constraint}</constraints>\
+                 </configuration></cib>"
+            );
+            !super::find_cycles(&cib::parse(&text).unwrap()).is_empty()
+        };
+        let sets = |all: bool| {
+            format!(
+                "<rsc_order id='o'><resource_set id='s' sequential='false' require-all='{all}'>\
+                 <resource_ref id='b'/><resource_ref id='c'/></resource_set>\
+                 <resource_set id='t'><resource_ref id='a'/></resource_set></rsc_order>"
+            )
+        };
+        assert!(has_cycle(true, &sets(true)));
+        assert!(!has_cycle(false, &sets(true)));
+        assert!(!has_cycle(true, &sets(false)));
     }
 
     /// Returns the explanation of the state of `a` in a one-node cluster that also has a group `g`

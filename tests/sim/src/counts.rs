@@ -74,11 +74,13 @@ pub struct Counts {
     pub service_holds: u64,
     /// The number of causes in the history that were judged.
     pub judged_causes: u64,
+    /// The number of times that the health was judged between two faults.
+    pub judged_health: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 36] {
+    pub fn columns(&self) -> [(&'static str, u64); 37] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -116,6 +118,7 @@ impl Counts {
             ("losses of one link", self.link_losses),
             ("holds for a serving node", self.service_holds),
             ("judged causes", self.judged_causes),
+            ("judgements of health between faults", self.judged_health),
         ]
     }
 
@@ -163,6 +166,7 @@ impl AddAssign for Counts {
         self.link_losses += other.link_losses;
         self.service_holds += other.service_holds;
         self.judged_causes += other.judged_causes;
+        self.judged_health += other.judged_health;
     }
 }
 

@@ -6,8 +6,8 @@ use model::NodeId;
 
 use crate::host::{Hang, Host};
 use crate::invariants::{
-    can_act, convergence, deadlines, lockspaces, maintenance, no_quorum, one_place, one_side,
-    remote_nodes, service_holds,
+    can_act, convergence, deadlines, health, lockspaces, maintenance, no_quorum, one_place,
+    one_side, remote_nodes, service_holds,
 };
 use crate::setting::{Fencing, Kind, Pace};
 use crate::step::{COMMON_STEPS, Step};
@@ -169,6 +169,13 @@ impl World {
 
         self.schedule.trigger = None;
         let all_run = convergence::check_resources(self).is_ok();
+        if self.schedule.judged_idleness != self.schedule.idle_since && !self.client.awaits_change()
+        {
+            self.schedule.judged_idleness = self.schedule.idle_since;
+            let judged = health::check_between_faults(self);
+            let judged = judged.map(|count| self.counts.judged_health += count);
+            self.record_check(judged);
+        }
         if self
             .causes
             .settle(all_run && !self.client.awaits_change() && !self.setting.random_failures)

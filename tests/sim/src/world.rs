@@ -239,6 +239,8 @@ pub(crate) struct Schedule {
     pub(crate) faults_end_at: u64,
     /// The time since which the cluster has been idle with all nodes online.
     pub(crate) idle_since: Option<u64>,
+    /// The beginning of the last idle period in which the health was judged.
+    pub(crate) judged_idleness: Option<u64>,
     /// The node whose disk was restored since the cluster last settled. No further fault begins,
     /// because only the other nodes can tell that the disk has forgotten what it acknowledged.
     pub(crate) restored_node: Option<NodeId>,

@@ -1,6 +1,15 @@
 //! Finds the operations that fail while the cluster acts on a change.
 
+use std::collections::BTreeSet;
+
 use pengine::status::{FailedOperation, Status};
+
+/// Returns `true` if a primitive has a promoted instance that has not failed.
+pub(super) fn is_promoted(status: &Status, id: &str) -> bool {
+    let services = status::services::all(status);
+    let mut instances = services.iter().flat_map(|one| &one.instances);
+    instances.any(|one| one.configured_id() == id && one.role == "Promoted" && !one.failed)
+}
 
 /// The failures that existed before a change.
 #[derive(Debug)]
@@ -18,29 +27,21 @@ impl EarlierFailures {
         }
     }
 
-    /// Returns `true` if the same operation had failed on the same node before the change, too.
-    fn has_repeated(&self, failed: &FailedOperation) -> bool {
-        let is_same = |one: &FailedOperation| one.key == failed.key && one.node == failed.node;
-        matches!(self, Self::Known(all) if all.iter().any(is_same))
-    }
-
     /// Describes the new failures: first those that leave a resource down, unpromoted or
-    /// unstoppable, and then the others.
-    pub(super) fn new_in(&self, status: &Status) -> (Vec<String>, Vec<String>) {
+    /// unstoppable, and then the others. `unpromoted` could not be promoted before either.
+    pub(super) fn new_in(
+        &self,
+        status: &Status,
+        unpromoted: &BTreeSet<String>,
+    ) -> (Vec<String>, Vec<String>) {
         let (mut lasting, mut others) = (Vec::new(), Vec::new());
         for failed in status.failed_operations.iter().filter(|one| !self.contains(one)) {
             let FailedOperation { resource, task, node, .. } = failed;
             let id = model::base_id(resource);
             let is_down = || status::facts::nodes_of(status, id).is_empty();
-            let is_unpromoted = || {
-                let services = status::services::all(status);
-                let mut instances = services.iter().flat_map(|one| &one.instances);
-                !instances
-                    .any(|one| one.configured_id() == id && one.role == "Promoted" && !one.failed)
-            };
             let is_lasting = match task.as_str() {
                 "start" => is_down(),
-                "promote" => is_unpromoted() && !self.has_repeated(failed),
+                "promote" => !is_promoted(status, id) && !unpromoted.contains(id),
                 task => task == "stop",
             };
             let list = if is_lasting { &mut lasting } else { &mut others };
@@ -80,7 +81,7 @@ mod tests {
     #[test]
     fn only_a_new_failure_that_leaves_a_resource_down_is_an_error() {
         let counts = |earlier: EarlierFailures, status: &Status| {
-            let (lasting, others) = earlier.new_in(status);
+            let (lasting, others) = earlier.new_in(status, &BTreeSet::new());
             (lasting.len(), others.len())
         };
         let running = cluster(0);

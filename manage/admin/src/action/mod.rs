@@ -155,7 +155,9 @@ impl Session {
         on_applied: impl FnOnce(),
     ) -> Result {
         let expectation = self.is_watched(change).then(|| self.expectation(plan));
-        self.own_changes = expectation.as_ref().map(|_| OwnChanges::default());
+        // An action on hosts changes the CIB through pcsd, which would look like another user.
+        let commits_all = change.actions.iter().all(|one| one.class() != action::Class::Hosts);
+        self.own_changes = (expectation.is_some() && commits_all).then(OwnChanges::default);
         let applied = self.apply_checked(change);
         let own = self.own_changes.take().unwrap_or_default();
         applied?;

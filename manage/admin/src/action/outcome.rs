@@ -7,10 +7,12 @@ use model::{Score, base_id};
 use pcs::undo::Footprint;
 use pengine::PlannedAction;
 use pengine::status::Status;
+use status::diagnosis::restart_loop;
 use status::problem::{ObjectKind, Problem, ProblemKind, Severity};
 use status::services::{self, Service};
+use status::time::Time;
 
-use super::failures::EarlierFailures;
+use super::failures::{EarlierFailures, is_promoted};
 use crate::plan::Plan;
 use crate::progress::PendingActions;
 use crate::status::StatusRequest;
@@ -58,6 +60,10 @@ fn is_disabled(service: &Service<'_>) -> bool {
 pub(super) struct Expectation {
     failures: EarlierFailures,
     fail_counts: BTreeMap<(String, String), i64>,
+    /// The primitives that kept failing already.
+    looping: BTreeSet<String>,
+    /// The primitives that had no promoted instance after a failed promotion.
+    unpromoted: BTreeSet<String>,
     /// For each service, `true` if it was disabled.
     disabled: BTreeMap<String, bool>,
     /// The nodes that were not in standby.
@@ -73,11 +79,22 @@ impl Expectation {
         let down = services::all(status).into_iter().filter(|one| {
             one.is_missing() && !one.instances.iter().any(|i| started.contains(i.configured_id()))
         });
+        let (counts, now) =
+            (fail_counts(status), Time::from_unix_secs(status::clock::scheduler().0.secs()));
+        let looping =
+            counts.keys().filter(|(id, node)| restart_loop(status, id, node, now).is_some());
+        let failed_promotions = status.failed_operations.iter().filter(|one| one.task == "promote");
+        let failed_promotions = failed_promotions.map(|one| base_id(&one.resource));
         let role = |one: &Service<'_>| (one.id.to_owned(), is_disabled(one));
         let available = status.nodes.iter().filter(|node| !node.standby);
         Self {
             failures: EarlierFailures::Known(status.failed_operations.clone()),
-            fail_counts: fail_counts(status),
+            looping: looping.map(|(id, _)| id.clone()).collect(),
+            fail_counts: counts,
+            unpromoted: failed_promotions
+                .filter(|id| !is_promoted(status, id))
+                .map(str::to_owned)
+                .collect(),
             disabled: services::all(status).iter().map(role).collect(),
             available: available.map(|node| node.name.clone()).collect(),
             excused: Some(down.map(|one| one.id.to_owned()).collect()),
@@ -93,11 +110,14 @@ impl Expectation {
     }
 
     /// Returns the primitives that have failed several times on one node since the change. Each has
-    /// `true` unless it had done so before, too.
+    /// `true` unless it kept failing before, too, and was not cleaned up.
     fn looping(&self, status: &Status) -> BTreeMap<String, bool> {
         let all = fail_counts(status).into_iter().filter_map(|(key, count)| {
             let before = self.fail_counts.get(&key).copied().unwrap_or_default();
-            (count - before >= LOOP_FAILURES).then_some((key.0, before < LOOP_FAILURES))
+            let is_cleared = count < before;
+            let is_new = is_cleared || !self.looping.contains(&key.0);
+            let added = if is_cleared { count } else { count - before };
+            (added >= LOOP_FAILURES).then_some((key.0, is_new))
         });
         all.collect()
     }
@@ -114,6 +134,9 @@ impl Expectation {
             match (self.disabled.get(service.id), is_disabled(service)) {
                 (Some(false), true) => unmanaged.any(|one| !one.nodes.is_empty()),
                 (Some(true), false) if !is_active => unmanaged.next().is_some(),
+                (None, false) if !is_active && self.excused.is_some() => {
+                    unmanaged.any(|one| one.maintenance)
+                }
                 _ => unmanaged.flat_map(|one| &one.nodes).any(|node| emptied.contains(node)),
             }
         };
@@ -188,7 +211,7 @@ impl Session {
             return obstacle.map_or(Ok(()), |reason| Err(Error::Blocked { reason }));
         };
         let status = &cluster.state.snapshot.status;
-        let (mut failures, others) = expected.failures.new_in(status);
+        let (mut failures, others) = expected.failures.new_in(status, &expected.unpromoted);
         others.iter().for_each(|text| self.warn(Progress::Action(format!("Warning: {text}"))));
         let missing = expected.missing(status);
         let looping = expected.looping(status).into_iter().filter(|(_, is_new)| *is_new);

@@ -1,8 +1,10 @@
 //! Adds the remote nodes on which a resource depends to its explanation.
 
 use cib::Element;
+use model::base_id;
 use pengine::explain::{Explanation, InactionReason};
 use status::live::LiveInfo;
+use status::problem::{Remedy, Subject};
 use status::remote_nodes::{self, RemoteNode};
 use status::root_cause::RootCause;
 
@@ -46,6 +48,34 @@ impl ExplainReport {
             let first = self.remote_nodes.iter().find(|node| nodes.first() == Some(&node.name));
             if let Some(remedy) = first.and_then(RemoteNode::remedy) {
                 resource.replace_first_remedy(remedy);
+            }
+        }
+    }
+
+    /// Corrects the forecast for the resources that wait for a remote node which the cluster does
+    /// not fence. The scheduler would fence that node, or knows nothing of it.
+    pub(super) fn note_unfenced_remotes(&mut self, info: &LiveInfo) {
+        for wait in info.all_waits() {
+            let Subject::Node(node) = &wait.problem.subject else { continue };
+            if !info.awaits_operator(node) || info.awaits_fencing(node) {
+                continue;
+            }
+            self.fencing.retain(|action| action.subject != *node);
+            for resource in &mut self.resources {
+                let id = base_id(&resource.explanation.resource).to_owned();
+                let explanation = &mut resource.explanation;
+                let runs_elsewhere = explanation.active_on.iter().any(|host| host != node);
+                if runs_elsewhere || !wait.waiting_resources.contains(&id) {
+                    continue;
+                }
+                explanation.actions.iter_mut().for_each(|action| action.blocked = true);
+                resource.verdict = format!(
+                    "{id} does not start, because it may still run on {node}, which has no \
+                     connection and which the cluster does not fence"
+                );
+                resource.cause = RootCause::NodesUnavailable { nodes: vec![node.clone()] };
+                resource.remedies = Vec::from_iter(wait.problem.remedy.clone());
+                resource.remedy = resource.remedies.first().map(Remedy::action);
             }
         }
     }

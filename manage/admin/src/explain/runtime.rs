@@ -32,6 +32,7 @@ impl Session {
         report.problems =
             info.all_problems().into_iter().filter(|one| report.is_affected_by(one)).collect();
         report.add_remote_nodes(document, Some(&info));
+        report.note_unfenced_remotes(&info);
         report.waiting =
             info.all_waits().into_iter().filter(|wait| report.waits_for(wait)).collect();
         report.problems.extend(report.storage_problems(self.host(), document, &info));

@@ -82,7 +82,8 @@ fn caused_fencings(current: &Element, after: &Element) -> Vec<PlannedAction> {
 /// the scheduler still fences them for any other cause.
 fn expected_fencings(mut cib: Element) -> Vec<PlannedAction> {
     mark_reconnecting(&mut cib, &[]);
-    let (planned, graph) = plan(&cib);
+    let (mut planned, graph) = plan(&cib);
+    planned.retain(|action| !is_removed(&cib, &action.subject));
     if planned.is_empty() {
         return planned;
     }
@@ -100,7 +101,21 @@ fn expected_fencings(mut cib: Element) -> Vec<PlannedAction> {
             add_mark(state, name);
         }
     }
-    plan(&cib).0
+    plan(&cib).0.into_iter().filter(|action| !is_removed(&cib, &action.subject)).collect()
+}
+
+/// Returns `true` for a remote node that is no longer configured, and whose connection has not
+/// failed. The DC does not fence it.
+fn is_removed(cib: &Element, name: &str) -> bool {
+    let states = || cib.child("status").into_iter().flat_map(Element::children);
+    let is_own = |state: &Element| {
+        state.get("uname") == Some(name) && state.get("remote_node") == Some("true")
+    };
+    let has_failed = || {
+        let failed = status::facts::seen(cib).status.failed_operations;
+        failed.iter().any(|one| one.resource == name || one.node == name)
+    };
+    states().any(is_own) && !pengine::remote_nodes(cib).contains_key(name) && !has_failed()
 }
 
 /// Returns `true` for a guest of which no result shows that it is down or has lost its connection.

@@ -29,7 +29,7 @@ impl LiveInfo {
 
     /// Returns `true` if starts wait until the remote node `name` connects or an operator
     /// confirms that it is off. Unlike the wait before a fencing, this one has no end.
-    pub(super) fn awaits_operator(&self, name: &str) -> bool {
+    pub fn awaits_operator(&self, name: &str) -> bool {
         self.remote_nodes.iter().any(|link| link.name == name && !link.is_connected)
             && self.waits_about(name).any(|wait| {
                 wait.problem.kind == ProblemKind::NodeUnresponsive && wait.end_time.is_none()

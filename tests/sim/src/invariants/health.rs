@@ -1,6 +1,7 @@
 //! Invariant 26: the health of a settled cluster is good exactly if all is as configured.
 //!
-//! After the recovery, the operator takes the cluster through the states of [`STAGES`]. The
+//! The health is judged whenever the cluster has settled between two faults. After the final
+//! recovery, the operator also takes the cluster through the states of [`STAGES`]. The
 //! simulator sees on its hosts whether the resource runs, and knows from its own commands whether it
 //! should. Every node must give the matching answer.
 //!
@@ -20,6 +21,7 @@ use status::time::Time;
 
 use super::{convergence, problems_end};
 use crate::client::AdminRequest;
+use crate::state::ticket::TICKET_RESOURCE;
 use crate::world::World;
 
 /// The resource that the operator stops. No other resource needs it.
@@ -39,6 +41,32 @@ pub(crate) fn is_stopped(world: &World) -> Result<(), String> {
     }
     convergence::check(&world.hosts, |node| world.daemon_clocks(node))?;
     convergence::check_remote_nodes(world)
+}
+
+/// Judges a cluster that has settled between two faults. Returns the number of judgements.
+///
+/// There is none while the ticket's resource is stopped, while no monitor has noticed a crash, or
+/// while a daemon still reports a fault of its host, such as a full disk.
+pub(crate) fn check_between_faults(world: &World) -> Result<u64, String> {
+    if problems_end::check(&world.hosts, |node| world.daemon_clocks(node)).is_err() {
+        return Ok(0);
+    }
+    let is_missing = |id: &&str| world.all_hosts().all(|(_, host)| !host.active.contains(*id));
+    let missing: Vec<&str> = world.setting.resources().into_iter().filter(is_missing).collect();
+    let is_unnoticed = |id: &&str| {
+        let daemons = world.hosts.values().filter_map(|host| host.core.as_ref());
+        let mut seen = daemons.map(|one| status::facts::seen(&one.core.document()).status);
+        seen.any(|status| !status::facts::nodes_of(&status, id).is_empty())
+    };
+    if (missing.is_empty() && convergence::check_resources(world).is_err())
+        || (world.setting.has_ticket && missing.contains(&TICKET_RESOURCE))
+        || missing.iter().any(is_unnoticed)
+    {
+        return Ok(0);
+    }
+    check(world, missing.is_empty())
+        .map(|()| 1)
+        .map_err(|why| format!("{why} (stopped: {missing:?})"))
 }
 
 /// Checks that every node reports good health exactly if `is_as_configured`.
@@ -62,7 +90,7 @@ pub(crate) fn check(world: &World, is_as_configured: bool) -> Result<(), String>
                 Some(problem) => {
                     format!("all is as configured, but it shows \"{}\"", problem.message)
                 }
-                None => format!("it reports good health, but {RESOURCE} should run and does not"),
+                None => "it reports good health, but a resource should run and does not".to_owned(),
             };
             return Err(format!("invariant 26: on n{node}, {why}"));
         }

@@ -11,7 +11,7 @@ use super::interface::Request;
 use super::state::Remote;
 use crate::core::entry::{NodeRecord, RecordState};
 use crate::core::graph::{ActionId, GraphAction, TransitionGraph};
-use crate::core::histories::{has_history, history_mut, is_active, shows_activity};
+use crate::core::histories::{has_history, history_mut, is_active, newest, shows_activity};
 use crate::core::in_flight::{OperationKey, executing_node};
 use crate::core::status::{self, RemoteMark, StatusChange};
 use crate::core::task::Task;
@@ -45,14 +45,20 @@ impl Facts<'_> {
         })
     }
 
-    /// Returns `true` if `router` holds the connection to a removed remote node, and has recorded no
-    /// failure of it.
+    /// Returns `true` if `router` holds the connection to a removed remote node, and has not seen it
+    /// fail since it last worked.
     fn has_sound_connection(&self, router: NodeId, remote: &Remote) -> bool {
         let connection = ResourceId::from(remote.name().as_str());
+        let last = self.resource_history(router, &connection).and_then(|all| newest(all, |_| true));
+        // The failure of a link has the call ID of the monitor, which still succeeds.
+        let is_present = |failure: &Element| {
+            failure.get("rc-code") != Some("0")
+                && last.is_some_and(|last| last.get("call-id") == failure.get("call-id"))
+        };
         remote.container().is_none()
             && !self.config.options().remotes.contains_key(remote.name())
             && is_active(self.status(), router, connection.as_str())
-            && self.last_failure(router, &connection).is_none()
+            && !self.last_failure(router, &connection).is_some_and(is_present)
     }
 
     /// Returns `true` if [`Self::spare_removed_nodes`] leaves actions out until `router` is off.
@@ -194,8 +200,7 @@ impl Facts<'_> {
     fn is_abandoned(&self, remote: &Remote) -> bool {
         let connection = ResourceId::from(remote.name().as_str());
         let has_trace = |router: &NodeId| {
-            is_active(self.status(), *router, connection.as_str())
-                || self.last_failure(*router, &connection).is_some()
+            self.resource_history(*router, &connection).is_some_and(shows_activity)
         };
         remote.container().is_none()
             && !self.config.options().remotes.contains_key(remote.name())

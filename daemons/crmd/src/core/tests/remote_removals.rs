@@ -457,3 +457,33 @@ fn a_removed_node_is_not_fenced_for_a_failed_stop_on_its_router() {
     assert_eq!(cluster.sent_like("start web"), [""; 0]);
     assert_eq!(cluster.sent_like("start other"), ["start other on ser3"]);
 }
+
+#[test]
+fn a_past_failure_of_its_connection_does_not_get_a_removed_node_fenced() {
+    for former_router in ["ser2", "ser3"] {
+        let homes = |router| [("far", router), ("web", "far")];
+        let mut cluster = Cluster::new(&[FAR, WEB], &homes(former_router));
+        cluster.fail_link("far");
+        cluster.run(5_000);
+        cluster.confirm_off("far");
+        cluster.run(5_000);
+        cluster.configure(&[FAR, WEB], &homes("ser2"));
+        cluster.run(10_000);
+        assert!(
+            cluster.active.contains(&("far".to_owned(), "web".to_owned())),
+            "{:?}",
+            cluster.sent
+        );
+        cluster.world.effects.clear();
+        cluster.properties.push(("maintenance-mode", "true"));
+        cluster.configure(&[WEB], &[]);
+        cluster.lose("ser2");
+        cluster.run(1_000);
+        cluster.properties.clear();
+        cluster.configure(&[WEB], &[]);
+        cluster.run(5_000);
+        cluster.confirm_off("ser2");
+        cluster.run(60_000);
+        assert!(!cluster.wants_fencing("far"), "{former_router}");
+    }
+}

@@ -264,7 +264,8 @@ fn unconnected(node: &NodeName, remaining_ms: Option<u64>) -> Problem {
             seconds
         )),
         None => problem(state).with_remedy(Remedy::manual(format!(
-            "Connect {node} again, or switch it off and run 'pcs stonith confirm {node}'"
+            "Connect {node} again; if it was removed, add it with 'pcs cluster node add-remote' or \
+             'add-guest' and --force. Or switch it off and run 'pcs stonith confirm {node}'"
         ))),
     }
 }

@@ -80,6 +80,8 @@ fn roles(context: &Context, acls: &AclView) -> Markup {
                         @let known = KINDS.iter().find(|(kind, _)| *kind == one.kind);
                         div {
                             (known.map_or(&*one.kind, |(_, label)| label)) " "
+                            @if let Some(name) = &one.attribute { "the attribute " code { (name) } " of " }
+                            @if one.scope == "object-type" { "each element " }
                             @if one.target == EVERYTHING { "everything" } @else { code { (one.target) } }
                         }
                     }
@@ -108,7 +110,7 @@ fn subjects(context: &Context, acls: &AclView) -> Markup {
         let query = [("name", subject.id.as_str()), ("kind", kind(is_group))];
         html! {
             tr {
-                th scope="row" { (subject.id) " " span.tag { (kind(is_group)) } }
+                th scope="row" { (subject.name.as_ref().unwrap_or(&subject.id)) " " span.tag { (kind(is_group)) } }
                 td.grow { (subject.roles.join(", ")) }
                 td.actions {
                     (ui::form_button(context, "Edit", ASSIGN_FORM.name, &query))
@@ -259,15 +261,19 @@ fn submit_assignment(context: &mut Context, input: &Input) -> Result<Submission>
     }
     let current =
         current_roles(&pcs::acl::view(&context.session.configuration()?), &name, is_group);
-    let mut actions = Vec::new();
-    if is_edit && current.iter().any(|role| !roles.contains(role)) {
-        actions.push(action::AclRemove { name: name.clone(), is_group }.into());
-    } else {
-        roles.retain(|role| !current.contains(role));
-    }
-    if roles.is_empty() {
+    // Only the edited boxes count, so that what others have changed meanwhile is kept.
+    let shown = if is_edit { input.initial.list("roles") } else { Vec::new() };
+    let unassign = |role: &String| {
+        let (role, name, is_group) = (role.clone(), name.clone(), Some(is_group));
+        action::AclRoleUnassign { role, name, is_group, autodelete: false }.into()
+    };
+    let removed = current.iter().filter(|role| shown.contains(role) && !roles.contains(role));
+    let mut actions: Vec<action::Action> = removed.map(unassign).collect();
+    roles.retain(|role| !shown.contains(role) && !current.contains(role));
+    if !roles.is_empty() {
+        actions.insert(0, action::AclAssign { name, is_group, roles }.into());
+    } else if actions.is_empty() {
         return Err(Failure::field("roles", format!("{name} already has these roles")));
     }
-    actions.push(action::AclAssign { name, is_group, roles }.into());
     Ok(Submission { actions, next: ACCESS.to_owned() })
 }

@@ -184,20 +184,19 @@ fn an_uploaded_export_is_decoded() {
 }
 
 #[test]
-fn a_user_is_recreated_only_to_lose_a_role() {
-    let edit =
-        |body| submit(super::access::ASSIGN_FORM, "/forms/assign-roles?name=anna", body, None);
-    let assign = action::AclAssign {
-        name: "anna".to_owned(),
-        is_group: false,
-        roles: vec!["writer".to_owned()],
-    }
-    .into();
-    assert_eq!(edit("roles=reader&roles=writer"), std::slice::from_ref(&assign));
-    assert_eq!(
-        edit("roles=writer"),
-        [action::AclRemove { name: "anna".to_owned(), is_group: false }.into(), assign]
-    );
+fn only_the_edited_roles_of_a_user_are_changed() {
+    let edit = |shown: &str, sent: &str| {
+        let [initial, values] = [shown, sent].map(|body| Values::parse(body.as_bytes()));
+        with_context("/forms/assign-roles?name=anna", |context| {
+            let input = Input { values, initial };
+            let actions = (super::access::ASSIGN_FORM.submit)(context, &input).unwrap().actions;
+            Vec::from_iter(actions.iter().map(Action::title)).join("; ")
+        })
+    };
+    assert_eq!(edit("roles=reader", "roles=reader&roles=writer"), "Give writer to anna");
+    assert_eq!(edit("roles=reader", "roles=writer"), "Give writer to anna; Take reader from anna");
+    // Somebody else has replaced the role `gone` with `reader` meanwhile.
+    assert_eq!(edit("roles=gone", "roles=gone&roles=writer"), "Give writer to anna");
 }
 
 #[test]
