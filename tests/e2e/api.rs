@@ -112,6 +112,8 @@ fn unreached_states(world: &mut World) -> TestResult {
 
     world.run_ok(0, "pcs property set maintenance-mode=true")?;
     expect(begin("resource.disable", "web"), "blocked".into(), "maintenance")?;
+    expect(begin("resource.unmanage", "web"), Value::Null, "done")?;
+    world.run_ok(0, "pcs resource manage web")?;
     world
         .run_ok(0, "pcs resource update web stop_time=0 && pcs property unset maintenance-mode")?;
 

@@ -11,6 +11,7 @@ pub(crate) const TESTS: &[Scenario] =
             repeated_changes(world)?;
             older_changes(world)?;
             secrets_and_rights(world)?;
+            narrow_role(world)?;
             world.check_never_active_twice()
         })
     })];
@@ -136,4 +137,20 @@ fn secrets_and_rights(world: &World) -> TestResult {
     let shown = world.run_ok(0, "pcs config undo --plan && pcs config undo")?.combined();
     ensure(shown.contains("password") && !shown.contains("-secret"), || shown.clone())?;
     world.expect_output(0, "cibadmin -Q", &["first-secret"]).map(drop)
+}
+
+/// A user who may not read the version or the properties can still change the own resource.
+fn narrow_role(world: &World) -> TestResult {
+    change(
+        world,
+        "pcs acl role create own write id again read xpath /cib/configuration/nodes \
+         read xpath /cib/status && pcs acl user create ann own && pcs acl enable",
+    )?;
+    let as_ann = |line: &str| format!("setpriv --reuid ann --regid haclient --clear-groups {line}");
+    let status = world.run_ok(0, &as_ann("pcs status"))?.stdout;
+    ensure(!status.contains("No stonith") && !status.contains("ORPHANED"), || status.clone())?;
+    let plan = world.run_ok(0, &as_ann("pcs resource disable again --plan"))?.stdout;
+    ensure(plan.contains("cannot be predicted") && !plan.contains("Stop "), || plan.clone())?;
+    world.run_ok(0, &as_ann("timeout 30 pcs resource disable again"))?;
+    world.expect_output(0, "pcs resource config again", &["target-role=Stopped"]).map(drop)
 }

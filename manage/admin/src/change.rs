@@ -174,11 +174,13 @@ impl Session {
             let patch = Request::Patch(cib::patch::diff_unversioned(&before, &after));
             let [continues, undoes] = [self.previous_commit, self.undone_change]
                 .map(|version| version.map(|one| one.to_string()).unwrap_or_default());
-            let Err(error) =
-                self.cluster()?.change_from(&patch, base.to_string(), continues, undoes)
+            let is_known = ConfigVersion::is_shown_in(&before);
+            let required = if is_known { base.to_string() } else { String::new() };
+            let Err(error) = self.cluster()?.change_from(&patch, required, continues, undoes)
             else {
                 // The DC has applied the patch to exactly `base`, and has counted one change.
-                let is_changed = before.child("configuration") != after.child("configuration");
+                let is_changed =
+                    is_known && before.child("configuration") != after.child("configuration");
                 let next = ConfigVersion { epoch: base.epoch + 1, ..base };
                 self.set_committed_version(is_changed.then_some(next));
                 self.previous_commit = is_changed.then_some(next).or(self.previous_commit);

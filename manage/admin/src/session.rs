@@ -50,6 +50,8 @@ pub struct Session {
     pub(crate) undone_change: Option<ConfigVersion>,
     /// What this session has committed, while the outcome of a change is being watched.
     pub(crate) own_changes: Option<crate::action::OwnChanges>,
+    /// The state before that change.
+    pub(crate) expected: Option<Rc<crate::action::Expectation>>,
 }
 
 impl fmt::Debug for Session {
@@ -74,6 +76,7 @@ impl Session {
             previous_commit: None,
             undone_change: None,
             own_changes: None,
+            expected: None,
         }
     }
 

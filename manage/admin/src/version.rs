@@ -18,6 +18,11 @@ pub struct ConfigVersion {
 }
 
 impl ConfigVersion {
+    /// Returns `false` if access lists hide the version of a CIB.
+    pub(crate) fn is_shown_in(cib: &Element) -> bool {
+        cib.get("epoch").is_some()
+    }
+
     pub fn of(cib: &Element) -> Self {
         let version = cib::versions::Version::of(cib);
         Self { admin_epoch: version.admin_epoch, epoch: version.epoch }

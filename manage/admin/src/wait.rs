@@ -79,8 +79,8 @@ impl Session {
         if let Some(dry_run) = self.dry_run() {
             return dry_run.simulate();
         }
-        let interval =
-            if self.observer().wants_pending_actions() { PROGRESS_INTERVAL } else { timeout };
+        let is_polled = self.observer().wants_pending_actions() || self.expected.is_some();
+        let interval = if is_polled { PROGRESS_INTERVAL } else { timeout };
         let (mut remaining, mut reported) = (timeout, None);
         loop {
             let slice = remaining.min(interval);
@@ -92,6 +92,7 @@ impl Session {
             if remaining.is_zero() {
                 return Err(Error::Timeout);
             }
+            self.check_no_new_loop()?;
             let cib = self.cib()?;
             let pending = PendingActions::of(&self.without_false_changes(cib));
             if !pending.is_empty() && reported.as_ref() != Some(&pending) {

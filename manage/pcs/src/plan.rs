@@ -79,6 +79,9 @@ pub struct Stage {
     pub time: Timing,
     /// `true` if any node is online. Otherwise no action can run.
     pub any_node_online: bool,
+    /// `true` if the actions are unknown, because access lists hide what they depend on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unpredictable: bool,
     /// The transition graph after the change.
     #[serde(skip)]
     pub graph: Element,
@@ -88,6 +91,15 @@ pub struct Stage {
 }
 
 impl Stage {
+    /// Removes everything that the scheduler has predicted.
+    pub fn withhold_actions(&mut self) {
+        for list in [&mut self.actions, &mut self.anyway, &mut self.prevented] {
+            list.clear();
+        }
+        self.warnings.retain(|warning| self.messages.iter().all(|one| one.text != *warning));
+        self.is_unpredictable = true;
+    }
+
     /// Removes the warnings about failed operations of the resource `id`.
     pub fn omit_failures_of(&mut self, id: &str) {
         for message in self.messages.iter().filter(|one| one.failed_resource.as_deref() == Some(id))
@@ -186,6 +198,7 @@ pub fn stage_after(
             .collect(),
         time: schedule.timing(),
         any_node_online: new.any_node_online,
+        is_unpredictable: false,
         graph: new.plan.graph,
         messages: new.plan.report.messages,
     }

@@ -158,12 +158,19 @@ impl SelfFencing {
     }
 
     /// Returns the nodes with a watchdog guarantee in the replicated log. For a member, the
-    /// guarantee must be for its current boot.
+    /// guarantee must be for its current boot. Also returns the members that have announced one,
+    /// because it is logged before they start anything.
     pub(super) fn guaranteed<'a>(&'a self, view: &'a View) -> impl Iterator<Item = NodeId> {
         let holds = |(node, boot): &&(NodeId, BootId)| {
             view.members.get(node).is_none_or(|member| member.boot == *boot)
         };
-        self.logged.keys().filter(holds).map(|(node, _)| *node)
+        let is_current = |guard: &&WatchdogGuarantee| {
+            let member = view.members.get(&guard.node);
+            member.is_some_and(|one| (one.boot, one.incarnation) == (guard.boot, guard.life))
+        };
+        let announced = self.guards.values().filter(is_current).map(|guard| guard.node);
+        let logged = self.logged.keys().filter(holds).map(|(node, _)| *node);
+        logged.chain(announced).collect::<BTreeSet<_>>().into_iter()
     }
 
     /// Returns all announced guarantees.

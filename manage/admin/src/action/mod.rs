@@ -24,6 +24,7 @@ mod quorum;
 mod remedies;
 mod secrets;
 mod settle;
+mod unmanaged;
 mod values;
 
 use std::rc::Rc;
@@ -34,7 +35,7 @@ use serde::{Deserialize, Serialize};
 
 pub use assume::Assumption;
 pub use error::{ActionError, FieldError};
-pub(crate) use outcome::OwnChanges;
+pub(crate) use outcome::{Expectation, OwnChanges};
 pub use perform::{Done, Modifiers};
 pub use quorum::of_missing_nodes;
 pub use remedies::of_remedy;
@@ -158,12 +159,14 @@ impl Session {
         // An action on hosts changes the CIB through pcsd, which would look like another user.
         let commits_all = change.actions.iter().all(|one| one.class() != action::Class::Hosts);
         self.own_changes = (expectation.is_some() && commits_all).then(OwnChanges::default);
+        self.expected = expectation.map(Rc::new);
         let applied = self.apply_checked(change);
+        let expectation = self.expected.take();
         let own = self.own_changes.take().unwrap_or_default();
         applied?;
         on_applied();
         let Some(expectation) = expectation else { return Ok(()) };
-        let obstacle = self.await_idle(Some(&expectation))?;
+        let obstacle = self.await_idle(Some(&*expectation))?;
         self.check_outcome(&expectation, &own, obstacle)
     }
 

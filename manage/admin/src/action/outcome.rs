@@ -9,10 +9,11 @@ use pengine::PlannedAction;
 use pengine::status::Status;
 use status::diagnosis::restart_loop;
 use status::problem::{ObjectKind, Problem, ProblemKind, Severity};
-use status::services::{self, Service};
+use status::services;
 use status::time::Time;
 
 use super::failures::{EarlierFailures, is_promoted};
+use super::unmanaged;
 use crate::plan::Plan;
 use crate::progress::PendingActions;
 use crate::status::StatusRequest;
@@ -51,23 +52,19 @@ fn fail_counts(status: &Status) -> BTreeMap<(String, String), i64> {
     finite.map(|one| ((base_id(&one.resource).to_owned(), one.node.clone()), one.count)).collect()
 }
 
-fn is_disabled(service: &Service<'_>) -> bool {
-    service.instances.iter().all(|one| one.target_role.as_deref() == Some("Stopped"))
-}
-
 /// The facts from before a change by which its outcome is judged.
 #[derive(Debug)]
-pub(super) struct Expectation {
+pub(crate) struct Expectation {
     failures: EarlierFailures,
     fail_counts: BTreeMap<(String, String), i64>,
     /// The primitives that kept failing already.
     looping: BTreeSet<String>,
-    /// The primitives that had no promoted instance after a failed promotion.
+    /// The primitives that did not stay promoted after a failed promotion.
     unpromoted: BTreeSet<String>,
-    /// For each service, `true` if it was disabled.
-    disabled: BTreeMap<String, bool>,
-    /// The nodes that were not in standby.
-    available: BTreeSet<String>,
+    /// The primitives that the plan starts or promotes, and does not stop again.
+    started: BTreeSet<String>,
+    /// The CIB before the change.
+    cib: Option<Element>,
     /// The services that were down already, and that the plan does not start. `None` if the cluster
     /// could not be read, and so is about to start.
     excused: Option<BTreeSet<String>>,
@@ -83,20 +80,19 @@ impl Expectation {
             (fail_counts(status), Time::from_unix_secs(status::clock::scheduler().0.secs()));
         let looping =
             counts.keys().filter(|(id, node)| restart_loop(status, id, node, now).is_some());
+        let looping: BTreeSet<String> = looping.map(|(id, _)| id.clone()).collect();
         let failed_promotions = status.failed_operations.iter().filter(|one| one.task == "promote");
         let failed_promotions = failed_promotions.map(|one| base_id(&one.resource));
-        let role = |one: &Service<'_>| (one.id.to_owned(), is_disabled(one));
-        let available = status.nodes.iter().filter(|node| !node.standby);
         Self {
             failures: EarlierFailures::Known(status.failed_operations.clone()),
-            looping: looping.map(|(id, _)| id.clone()).collect(),
             fail_counts: counts,
             unpromoted: failed_promotions
-                .filter(|id| !is_promoted(status, id))
+                .filter(|id| looping.contains(*id) || !is_promoted(status, id))
                 .map(str::to_owned)
                 .collect(),
-            disabled: services::all(status).iter().map(role).collect(),
-            available: available.map(|node| node.name.clone()).collect(),
+            looping,
+            started: started.iter().map(|id| (*id).to_owned()).collect(),
+            cib: None,
             excused: Some(down.map(|one| one.id.to_owned()).collect()),
         }
     }
@@ -107,6 +103,14 @@ impl Expectation {
         let Some(excused) = &self.excused else { return Vec::new() };
         let down = services::all(status).into_iter().filter(|one| one.is_missing());
         down.map(|one| one.id).filter(|id| !excused.contains(*id)).collect()
+    }
+
+    /// Returns the services that the plan starts, and that run nowhere.
+    fn not_started<'a>(&self, status: &'a Status) -> Vec<&'a str> {
+        let all = services::all(status).into_iter().filter(|one| self.started.contains(one.id));
+        let stopped =
+            all.filter(|one| one.instances.iter().all(|instance| instance.nodes.is_empty()));
+        stopped.map(|one| one.id).collect()
     }
 
     /// Returns the primitives that have failed several times on one node since the change. Each has
@@ -122,25 +126,9 @@ impl Expectation {
         all.collect()
     }
 
-    /// Returns the services that the change has told to start, stop or leave a node, and that stay
-    /// as they are because the cluster does not manage them.
-    fn left_unmanaged<'a>(&self, status: &'a Status) -> Vec<&'a str> {
-        let emptied =
-            status.nodes.iter().filter(|one| one.standby && self.available.contains(&one.name));
-        let emptied: BTreeSet<&String> = emptied.map(|node| &node.name).collect();
-        let is_left = |service: &Service<'_>| {
-            let mut unmanaged = service.instances.iter().filter(|one| !one.managed);
-            let is_active = service.instances.iter().any(|one| !one.nodes.is_empty());
-            match (self.disabled.get(service.id), is_disabled(service)) {
-                (Some(false), true) => unmanaged.any(|one| !one.nodes.is_empty()),
-                (Some(true), false) if !is_active => unmanaged.next().is_some(),
-                (None, false) if !is_active && self.excused.is_some() => {
-                    unmanaged.any(|one| one.maintenance)
-                }
-                _ => unmanaged.flat_map(|one| &one.nodes).any(|node| emptied.contains(node)),
-            }
-        };
-        services::all(status).into_iter().filter(is_left).map(|one| one.id).collect()
+    fn new_loops(&self, status: &Status) -> Vec<String> {
+        let new = self.looping(status).into_iter().filter(|(_, is_new)| *is_new);
+        new.map(|(id, _)| format!("{id} keeps failing.")).collect()
     }
 
     /// Returns `true` if one of the actions that the cluster still plans concerns a service that
@@ -169,11 +157,19 @@ impl Session {
     /// Reads the state before a change.
     pub(super) fn expectation(&mut self, plan: Option<&Plan>) -> Expectation {
         let actions = plan.into_iter().flat_map(|plan| &plan.steps).flat_map(|step| &step.actions);
-        let starts =
-            actions.filter(|one| !one.blocked && matches!(one.verb.as_str(), "Start" | "Promote"));
-        let started: BTreeSet<&str> = starts.map(|one| base_id(&one.subject)).collect();
+        let mut started = BTreeSet::new();
+        for action in actions.filter(|one| !one.blocked) {
+            match action.verb.as_str() {
+                "Start" | "Promote" => started.insert(action.subject.as_str()),
+                verb => verb == "Stop" && started.remove(action.subject.as_str()),
+            };
+        }
+        let started: BTreeSet<&str> = started.into_iter().map(base_id).collect();
         match self.state(&StatusRequest::default()) {
-            Ok(state) => Expectation::of(&state.snapshot.status, &started),
+            Ok(state) => Expectation {
+                cib: self.cib().ok().map(|cib| self.without_false_changes(cib)),
+                ..Expectation::of(&state.snapshot.status, &started)
+            },
             Err(_) => {
                 let failures = EarlierFailures::Before(status::clock::scheduler().0.secs());
                 Expectation {
@@ -183,6 +179,13 @@ impl Session {
                 }
             }
         }
+    }
+
+    /// While a watched change is applied, fails if it has made a resource fail again and again.
+    pub(crate) fn check_no_new_loop(&mut self) -> Result {
+        let Some(expected) = self.expected.clone() else { return Ok(()) };
+        let failures = expected.new_loops(&self.state(&StatusRequest::default())?.snapshot.status);
+        if failures.is_empty() { Ok(()) } else { Err(Error::OperationsFailed { failures }) }
     }
 
     /// Returns `true` if the cluster is busy with a resource that keeps failing, so that it would
@@ -214,8 +217,7 @@ impl Session {
         let (mut failures, others) = expected.failures.new_in(status, &expected.unpromoted);
         others.iter().for_each(|text| self.warn(Progress::Action(format!("Warning: {text}"))));
         let missing = expected.missing(status);
-        let looping = expected.looping(status).into_iter().filter(|(_, is_new)| *is_new);
-        failures.extend(looping.map(|(id, _)| format!("{id} keeps failing.")));
+        failures.extend(expected.new_loops(status));
         let overridden = own.overridden_in(&self.configuration()?);
         if !overridden.is_empty() {
             let names = pcs::text::quoted(&overridden);
@@ -238,15 +240,22 @@ impl Session {
         if !failures.is_empty() {
             return Err(Error::OperationsFailed { failures });
         }
-        match expected.left_unmanaged(status).as_slice() {
-            [] => Ok(()),
-            ids => Err(Error::Blocked {
-                reason: format!(
-                    "it does not start or stop {}, because of maintenance or is-managed=false",
-                    pcs::text::quoted(ids)
-                ),
-            }),
+        if let Some(before) = expected.cib.as_ref().filter(|_| unmanaged::is_any(status)) {
+            let now = self.cib()?;
+            let ids = unmanaged::left_waiting(before, &self.without_false_changes(now));
+            if !ids.is_empty() {
+                let ids = pcs::text::quoted(&ids);
+                let reason =
+                    format!("it does not act on {ids}, because of maintenance or is-managed=false");
+                return Err(Error::Blocked { reason });
+            }
         }
+        let failures: Vec<String> = (expected.not_started(status).iter())
+            .map(|id| {
+                format!("{id} was to start, but is stopped; 'pcs resource explain {id}' tells why.")
+            })
+            .collect();
+        if failures.is_empty() { Ok(()) } else { Err(Error::OperationsFailed { failures }) }
     }
 }
 
@@ -284,25 +293,8 @@ mod tests {
         assert!(!is_missing(&down, &[], &down));
         assert!(!is_missing(&running, &[], &disabled));
         assert!(!is_missing(&down, &["web"], &running));
-    }
-
-    #[test]
-    fn an_unmanaged_service_counts_only_if_the_change_needs_an_action_on_it() {
-        let unmanaged = |role, operation, standby| {
-            let mut status = cluster(role, operation);
-            (status.resources[0].managed, status.nodes[0].standby) = (false, standby);
-            status
-        };
-        let is_left = |before: &Status, after: &Status| {
-            Expectation::of(before, &BTreeSet::new()).left_unmanaged(after) == ["web"]
-        };
-        let (running, disabled) = (cluster("Started", "start"), cluster("Stopped", "stop"));
-        assert!(is_left(&running, &unmanaged("Stopped", "start", false)));
-        assert!(is_left(&running, &unmanaged("Started", "start", true)));
-        assert!(is_left(&disabled, &unmanaged("Started", "stop", false)));
-        assert!(!is_left(&running, &unmanaged("Started", "start", false)));
-        assert!(!is_left(&running, &disabled));
-        let stuck = unmanaged("Stopped", "start", true);
-        assert!(!is_left(&stuck, &stuck));
+        let planned = Expectation::of(&disabled, &["web"].into());
+        assert_eq!(planned.not_started(&disabled), ["web"]);
+        assert!(planned.not_started(&running).is_empty());
     }
 }

@@ -84,7 +84,9 @@ impl DryRun {
     }
 
     pub(super) fn base_version(&self) -> Option<ConfigVersion> {
-        self.base.as_ref().map(ConfigVersion::of)
+        let is_hidden =
+            |cib| matches!(self.devices, DeviceAccess::Hidden) && !ConfigVersion::is_shown_in(cib);
+        self.base.as_ref().filter(|cib| !is_hidden(cib)).map(ConfigVersion::of)
     }
 
     pub(super) fn base(&self) -> Option<&Element> {
@@ -175,10 +177,18 @@ impl DryRun {
         if !self.has_request {
             return Err(Error::NothingToPlan);
         }
+        let is_bare = self.base_version().is_none();
         let last = self.end_step(teardown)?.or(self.cib);
         if let (Some(before), Some(after)) = (&self.origin, &last) {
             let change = (before, after);
             super::outcome::review(change, &self.devices, &mut self.steps, &mut self.problems);
+        }
+        // Actions without a change show that the visible part of the CIB misleads the scheduler.
+        let is_misled = |first: &Stage| !first.anyway.is_empty() || !first.prevented.is_empty();
+        if matches!(self.devices, DeviceAccess::Hidden)
+            && (is_bare || self.steps.first().is_some_and(is_misled))
+        {
+            self.steps.iter_mut().for_each(Stage::withhold_actions);
         }
         Ok((self.steps, self.host_steps, self.problems))
     }

@@ -7,6 +7,9 @@ use pcs::plan_time::Timing;
 /// The maximum number of configuration changes that are listed. The rest are only counted.
 const CHANGES_MAX: usize = 20;
 
+/// The sentence for a step whose actions are withheld.
+pub const UNPREDICTABLE: &str = "What the cluster would start, stop or move cannot be predicted from the parts that you may read";
+
 /// Formats a plan as lines of text.
 pub fn lines(stages: &[Stage]) -> Vec<String> {
     if stages.is_empty() {
@@ -77,7 +80,9 @@ pub fn configuration(changes: &[ElementChange]) -> Vec<String> {
 }
 
 fn quiet(stage: &Stage) -> &'static str {
-    if stage.any_node_online {
+    if stage.is_unpredictable {
+        UNPREDICTABLE
+    } else if stage.any_node_online {
         "The cluster would not start, stop, move or promote anything"
     } else {
         "No node of this configuration is online, so nothing would be started, stopped or moved"

@@ -100,6 +100,14 @@ impl Session {
         drop(guard);
         let result = stopped.and_then(|()| self.require_inactive(ids)).and_then(|()| delete(self));
         roles.retain(|(_, role)| !role.as_ref().is_some_and(|r| r.eq_ignore_ascii_case("Stopped")));
+        if result.is_err() && !self.is_dry_run() {
+            // Somebody may have enabled a resource during the wait.
+            self.invalidate_cache();
+            if let Ok(cib) = self.configuration() {
+                let now = target_roles(&cib, ids);
+                roles.retain(|(id, _)| now.contains(&(id.clone(), Some("Stopped".to_owned()))));
+            }
+        }
         if roles.is_empty() || self.is_dry_run() {
             return result;
         }

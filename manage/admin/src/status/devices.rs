@@ -131,8 +131,8 @@ pub(super) fn missing(state: &ClusterState) -> Option<Problem> {
 
 /// Returns the warnings about fence devices. As in the original pcs, all devices with the same
 /// risky option share one line.
-pub(super) fn warnings(state: &ClusterState) -> Vec<String> {
-    let is_missing = missing(state).is_some();
+pub(super) fn warnings(state: &ClusterState, is_filtered: bool) -> Vec<String> {
+    let is_missing = !is_filtered && missing(state).is_some();
     let devices = devices(&state.cib);
     let mut lines =
         Vec::from_iter((is_missing && state.live.is_some()).then(|| NO_DEVICES.to_owned()));

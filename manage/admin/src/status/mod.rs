@@ -91,7 +91,7 @@ impl Session {
             None => summary::property(&state.cib, "cluster-name").unwrap_or_default().to_owned(),
         };
         let mut diagnosis = self.diagnose(&mut state)?;
-        let mut warnings = devices::warnings(&state);
+        let mut warnings = devices::warnings(&state, self.is_filtered());
         warnings.extend(diagnosis.warnings());
         let is_reported = diagnosis.problems().any(|one| one.kind == ProblemKind::NoFenceDevice);
         // Access lists may only hide the devices.

@@ -66,7 +66,11 @@ impl Footprint {
             later.0.get(key).is_some_and(|one| one.aspects.contains(&Aspect::Existence))
         };
         let is_shared = |(key, own): &(&String, &Touched)| {
-            later.0.get(*key).is_some_and(|other| !own.aspects.is_disjoint(&other.aspects))
+            let is_whole = own.aspects.contains(&Aspect::Existence);
+            later
+                .0
+                .get(*key)
+                .is_some_and(|other| is_whole || !own.aspects.is_disjoint(&other.aspects))
                 || is_replaced(key)
                 || own.owners.iter().any(is_replaced)
         };

@@ -79,6 +79,7 @@ fn a_later_change_of_the_same_thing_is_a_conflict() {
 fn changes_overlap_if_they_touch_the_same_setting_or_replace_its_owner() {
     for (before, after, later, names) in [
         ("a", "a:x=1", "a:", "x of a"),
+        ("a", "a:x=1", "a:x=2", "x of a"),
         ("a:x=1", "a:x=2", "a:x=1", "x of a"),
         ("a", "a b:x=1", "a", "b"),
         ("a b:x=1", "a b:", "a", "x of b"),

@@ -76,6 +76,16 @@ impl Proposal {
         Self { drafted, ..Self::new(change, draft::PATH.to_owned(), next) }
     }
 
+    /// Returns the heading. That of a draft counts its edits.
+    fn title(&self) -> String {
+        let edits = self.drafted.iter().flat_map(|one| one.draft.0.iter().chain(&one.edit));
+        match Vec::from_iter(edits).as_slice() {
+            [] | [_] => self.change.title(),
+            [first, _] => format!("{}, and 1 more change", first.title()),
+            [first, rest @ ..] => format!("{}, and {} more changes", first.title(), rest.len()),
+        }
+    }
+
     /// Returns the part of the change that can be added to the draft.
     fn edit(&self) -> Option<&Change> {
         let own = self.drafted.as_ref().map_or(Some(&self.change), |one| one.edit.as_ref());
@@ -115,6 +125,7 @@ impl Proposal {
     ) -> Result<Page> {
         let Preview { plan, warnings, sealed } = self.preview(context)?;
         let view = plan_view::PlanView {
+            title: self.title(),
             change: &self.change,
             plan: &plan,
             warnings,
@@ -179,9 +190,10 @@ fn apply(context: &mut Context) -> Result<Reply> {
         Err(admin::Error::PlanChanged) => plan_view::Notice::OtherActions,
         // Any other refusal becomes the result of the task.
         confirmed => {
+            let title = proposal.title();
             let Proposal { change, next, drafted, .. } = proposal;
             let applied = drafted.and(context.login()?.draft.clone());
-            context.run_task(change.title(), next, |session| {
+            context.run_task(title, next, |session| {
                 let end_draft = || applied.into_iter().for_each(draft::discard);
                 Ok(session.apply_as_planned(&change, Some(&confirmed?), end_draft)?)
             });

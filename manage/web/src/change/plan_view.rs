@@ -28,6 +28,7 @@ pub(super) enum Notice {
 /// The content of the dialog.
 #[derive(Debug)]
 pub(super) struct PlanView<'a> {
+    pub(super) title: String,
     pub(super) change: &'a Change,
     pub(super) plan: &'a ChangePlan,
     /// The warnings that the library reported while it planned.
@@ -73,7 +74,7 @@ impl PlanView<'_> {
                 }
             }
         };
-        Page::new(None, self.change.title(), content).mode(Mode::Dialog)
+        Page::new(None, self.title.clone(), content).mode(Mode::Dialog)
     }
 
     fn confirmation(&self, name: &str) -> Markup {
@@ -111,7 +112,9 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
             @if shown.len() > 1 { h3.plan-step { "Step " (number) " of " (shown.len()) } }
             (stage(step, &plan.steps[at + 1..]))
         }
-        @if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
+        @if plan.steps.iter().any(|step| step.is_unpredictable) {
+            p { (text::UNPREDICTABLE) "." }
+        } @else if !is_empty && !plan.steps.is_empty() && plan.steps.iter().all(Stage::is_quiet) {
             @let is_harmless = plan.problems.iter().all(|one| one.severity < status::problem::Severity::Critical);
             p { @if is_harmless { (State::Well.label("No outage.")) " " } "Nothing starts, stops or moves." }
         }

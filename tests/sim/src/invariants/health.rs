@@ -13,6 +13,7 @@ use crmd::core::Now;
 use model::{NodeId, ResourceId};
 use node::core::NodeCore;
 use status::diagnosis::{self, Diagnosis, Observation};
+use status::facts;
 use status::fencings::FencerInfo;
 use status::live::{LiveInfo, LiveLog, LiveNode, LiveRemoteNode};
 use status::problem::Severity;
@@ -45,28 +46,29 @@ pub(crate) fn is_stopped(world: &World) -> Result<(), String> {
 
 /// Judges a cluster that has settled between two faults. Returns the number of judgements.
 ///
-/// There is none while the ticket's resource is stopped, while no monitor has noticed a crash, or
-/// while a daemon still reports a fault of its host, such as a full disk.
+/// There is none while the nodes cannot know the truth: one lags behind the log, or no monitor has
+/// noticed a crash. There is none either while the ticket's resource is stopped, and while faults
+/// that the simulator has injected still show as problems of a host or as repeated failures.
 pub(crate) fn check_between_faults(world: &World) -> Result<u64, String> {
-    if problems_end::check(&world.hosts, |node| world.daemon_clocks(node)).is_err() {
+    let cores: Vec<&NodeCore> =
+        world.hosts.values().filter_map(|host| Some(&host.core.as_ref()?.core)).collect();
+    let lags = cores.windows(2).any(|two| two[0].store().records() != two[1].store().records());
+    if lags || problems_end::check(&world.hosts, |node| world.daemon_clocks(node)).is_err() {
         return Ok(0);
     }
     let is_missing = |id: &&str| world.all_hosts().all(|(_, host)| !host.active.contains(*id));
     let missing: Vec<&str> = world.setting.resources().into_iter().filter(is_missing).collect();
-    let is_unnoticed = |id: &&str| {
-        let daemons = world.hosts.values().filter_map(|host| host.core.as_ref());
-        let mut seen = daemons.map(|one| status::facts::seen(&one.core.document()).status);
-        seen.any(|status| !status::facts::nodes_of(&status, id).is_empty())
-    };
-    if (missing.is_empty() && convergence::check_resources(world).is_err())
+    let seen = Vec::from_iter(cores.iter().map(|core| facts::seen(&core.document()).status));
+    let is_unnoticed = |id: &&str| seen.iter().any(|one| !facts::nodes_of(one, id).is_empty());
+    let has_failed_often = seen.iter().flat_map(|one| &one.fail_counts).any(|one| one.count >= 3);
+    if (missing.is_empty() && (has_failed_often || convergence::check_resources(world).is_err()))
         || (world.setting.has_ticket && missing.contains(&TICKET_RESOURCE))
         || missing.iter().any(is_unnoticed)
     {
         return Ok(0);
     }
-    check(world, missing.is_empty())
-        .map(|()| 1)
-        .map_err(|why| format!("{why} (stopped: {missing:?})"))
+    check(world, missing.is_empty()).map_err(|why| format!("{why} (stopped: {missing:?})"))?;
+    Ok(1)
 }
 
 /// Checks that every node reports good health exactly if `is_as_configured`.
