@@ -375,6 +375,12 @@ impl Fencer {
         let Context { now, cluster, self_fencing: watchdogs, .. } = &mut self.context;
         let former = cluster.set_view(view);
         watchdogs.view_changed(now.monotonic, &former, cluster.view());
+        // A guarantee that was announced between a node's connection and its arrival has missed it.
+        let guards = watchdogs.all();
+        if !guards.is_empty() {
+            let new = cluster.others().filter(|node| !former.members.contains_key(node));
+            out.send_to_all(new, &Message::Guards(guards));
+        }
         if cluster.view().members.len() > former.members.len() {
             self.jobs.forget_restoration();
         }

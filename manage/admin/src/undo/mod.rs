@@ -171,7 +171,7 @@ impl Session {
             })
         };
         let result = reverse(&now)?;
-        if is_equal(&result, &now) {
+        if result.child("configuration") == now.child("configuration") {
             return Err(Error::Undo(match past.has_effect() {
                 true => UndoError::AlreadyReversed { change },
                 false => UndoError::NoEffect { change },

@@ -198,3 +198,21 @@ fn a_target_whose_daemon_exits_after_the_confirmation_was_not_off() {
         );
     }
 }
+
+#[test]
+fn a_node_that_joins_learns_of_the_watchdogs_that_were_announced_before() {
+    let mut world = TestCluster::new(3, &config(&[], ""));
+    world.view(&[NodeId(2), NodeId(3)]);
+    let (node, boot, life) = (NodeId(2), model::BootId(2), model::Incarnation(1));
+    let guard = crate::core::WatchdogGuarantee {
+        node,
+        boot,
+        life,
+        watchdog_ms: 2_000,
+        ends_after_ms: 5_000,
+    };
+    world.send_event(node, Event::Guarded(guard));
+    assert_eq!(world.fencers[&NodeId(1)].self_fencing_nodes(), [""; 0]);
+    world.view(&[NodeId(1), NodeId(2), NodeId(3)]);
+    assert_eq!(world.fencers[&NodeId(1)].self_fencing_nodes(), ["n2"]);
+}
