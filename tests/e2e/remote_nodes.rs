@@ -200,6 +200,10 @@ fn removed_and_router_lost(world: &mut World) -> TestResult {
     world.run_ok(other, "pcs property set maintenance-mode=true")?;
     world.run_ok(other, "pcs cluster node remove-remote ser4 --force")?;
     world.crash(router)?;
+    let plan = "pcs property unset maintenance-mode --plan";
+    world.until_output(other, plan, &["ser4, which was removed and is not fenced"])?;
+    let plan = world.run_ok(other, plan)?.stdout;
+    ensure(!plan.contains("(reboot) ser4") && !plan.contains("ser4 will be"), || plan.clone())?;
     world.until_output(
         other,
         "pcs property unset maintenance-mode --force && echo ended",

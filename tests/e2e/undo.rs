@@ -151,6 +151,11 @@ fn narrow_role(world: &World) -> TestResult {
     ensure(!status.contains("No stonith") && !status.contains("ORPHANED"), || status.clone())?;
     let plan = world.run_ok(0, &as_ann("pcs resource disable again --plan"))?.stdout;
     ensure(plan.contains("cannot be predicted") && !plan.contains("Stop "), || plan.clone())?;
+    world.expect_failure(
+        0,
+        &as_ann("pcs resource disable again --safe"),
+        &["cannot be predicted"],
+    )?;
     world.run_ok(0, &as_ann("timeout 30 pcs resource disable again"))?;
     world.expect_output(0, "pcs resource config again", &["target-role=Stopped"]).map(drop)
 }

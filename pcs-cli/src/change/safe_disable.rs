@@ -3,7 +3,7 @@
 use admin::plan::{self, Teardown};
 use pcs::resource::{enable, safe};
 
-use crate::context::{Cli, Context};
+use crate::context::{Cli, Context, fail};
 
 pub(super) fn is_requested(context: &Context) -> bool {
     let is_command = context.arguments.words.get(1).is_some_and(|word| word == "safe-disable");
@@ -22,6 +22,7 @@ pub(super) fn check(context: &mut Context, ids: &[String]) -> Cli<bool> {
         return Ok(true);
     }
     let before = context.cib()?;
+    let is_filtered = context.session.is_filtered();
     let (after, disabled) = context.call(|session| {
         session.evaluate(before.clone(), |env| {
             let disabled = enable::expand(env, ids)?;
@@ -31,6 +32,9 @@ pub(super) fn check(context: &mut Context, ids: &[String]) -> Cli<bool> {
     let (before, after) = (context.upgraded(before)?, context.upgraded(after)?);
     let teardown = if simulate { Teardown::ProcessExit } else { Teardown::Free };
     let stage = plan::compare(&before, &after, teardown);
+    if is_filtered && plan::misleads(&before, &stage) {
+        return fail(plan::text::UNPREDICTABLE);
+    }
     let affected = safe::affected(&after, &disabled, &stage, !context.has("--no-strict"));
     if simulate && brief {
         context.print_lines(&affected);

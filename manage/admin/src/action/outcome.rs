@@ -1,6 +1,8 @@
 //! Checks that the cluster has reached the state that a change was meant to produce.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
 
 use cib::Element;
 use model::{Score, base_id};
@@ -9,7 +11,7 @@ use pengine::PlannedAction;
 use pengine::status::Status;
 use status::diagnosis::restart_loop;
 use status::problem::{ObjectKind, Problem, ProblemKind, Severity};
-use status::services;
+use status::services::{self, Service};
 use status::time::Time;
 
 use super::failures::{EarlierFailures, is_promoted};
@@ -52,6 +54,10 @@ fn fail_counts(status: &Status) -> BTreeMap<(String, String), i64> {
     finite.map(|one| ((base_id(&one.resource).to_owned(), one.node.clone()), one.count)).collect()
 }
 
+fn is_disabled(service: &Service<'_>) -> bool {
+    service.instances.iter().all(|one| one.target_role.as_deref() == Some("Stopped"))
+}
+
 /// The facts from before a change by which its outcome is judged.
 #[derive(Debug)]
 pub(crate) struct Expectation {
@@ -63,6 +69,8 @@ pub(crate) struct Expectation {
     unpromoted: BTreeSet<String>,
     /// The primitives that the plan starts or promotes, and does not stop again.
     started: BTreeSet<String>,
+    /// The services that were enabled.
+    enabled: BTreeSet<String>,
     /// The CIB before the change.
     cib: Option<Element>,
     /// The services that were down already, and that the plan does not start. `None` if the cluster
@@ -92,6 +100,9 @@ impl Expectation {
                 .collect(),
             looping,
             started: started.iter().map(|id| (*id).to_owned()).collect(),
+            enabled: (services::all(status).iter().filter(|one| !is_disabled(one)))
+                .map(|one| one.id.to_owned())
+                .collect(),
             cib: None,
             excused: Some(down.map(|one| one.id.to_owned()).collect()),
         }
@@ -111,6 +122,14 @@ impl Expectation {
         let stopped =
             all.filter(|one| one.instances.iter().all(|instance| instance.nodes.is_empty()));
         stopped.map(|one| one.id).collect()
+    }
+
+    /// Returns the services that have been disabled, and still run. Unlike a forecast, this needs
+    /// nothing that access lists may hide.
+    fn not_stopped<'a>(&self, status: &'a Status) -> Vec<&'a str> {
+        let all = services::all(status).into_iter().filter(|one| self.enabled.contains(one.id));
+        let runs = |one: &Service<'_>| one.instances.iter().any(|one| !one.nodes.is_empty());
+        all.filter(|one| is_disabled(one) && runs(one)).map(|one| one.id).collect()
     }
 
     /// Returns the primitives that have failed several times on one node since the change. Each has
@@ -179,6 +198,19 @@ impl Session {
                 }
             }
         }
+    }
+
+    /// Like [`Self::wait`], but fails if a resource begins to fail again and again. `before` is the
+    /// CIB before the change.
+    pub(crate) fn wait_unless_looping(&mut self, before: &Element, timeout: Duration) -> Result {
+        let outer = self.expected.clone();
+        if outer.is_none() && !self.is_dry_run() {
+            let status = status::facts::seen(before).status;
+            self.expected = Some(Rc::new(Expectation::of(&status, &BTreeSet::new())));
+        }
+        let waited = self.wait(timeout);
+        self.expected = outer;
+        waited
     }
 
     /// While a watched change is applied, fails if it has made a resource fail again and again.
@@ -250,6 +282,10 @@ impl Session {
                 return Err(Error::Blocked { reason });
             }
         }
+        if let ids @ [_, ..] = expected.not_stopped(status).as_slice() {
+            let reason = format!("it has not stopped {}", pcs::text::quoted(ids));
+            return Err(Error::Blocked { reason });
+        }
         let failures: Vec<String> = (expected.not_started(status).iter())
             .map(|id| {
                 format!("{id} was to start, but is stopped; 'pcs resource explain {id}' tells why.")
@@ -296,5 +332,8 @@ mod tests {
         let planned = Expectation::of(&disabled, &["web"].into());
         assert_eq!(planned.not_started(&disabled), ["web"]);
         assert!(planned.not_started(&running).is_empty());
+        let enabled = Expectation::of(&running, &BTreeSet::new());
+        assert_eq!(enabled.not_stopped(&cluster("Stopped", "start")), ["web"]);
+        assert!(enabled.not_stopped(&disabled).is_empty());
     }
 }

@@ -69,8 +69,9 @@ impl ExplainReport {
                     continue;
                 }
                 explanation.actions.iter_mut().for_each(|action| action.blocked = true);
+                explanation.prerequisites.clear();
                 resource.verdict = format!(
-                    "{id} does not start, because it may still run on {node}, which has no \
+                    "{id} does not start, because it may run on {node}, which has no \
                      connection and which the cluster does not fence"
                 );
                 resource.cause = RootCause::NodesUnavailable { nodes: vec![node.clone()] };

@@ -106,7 +106,7 @@ fn expected_fencings(mut cib: Element) -> Vec<PlannedAction> {
 
 /// Returns `true` for a remote node that is no longer configured, and whose connection has not
 /// failed. The DC does not fence it.
-fn is_removed(cib: &Element, name: &str) -> bool {
+pub(crate) fn is_removed(cib: &Element, name: &str) -> bool {
     let states = || cib.child("status").into_iter().flat_map(Element::children);
     let is_own = |state: &Element| {
         state.get("uname") == Some(name) && state.get("remote_node") == Some("true")

@@ -5,7 +5,7 @@
 //! an impossible fencing.
 
 mod ambiguous;
-mod caused;
+pub(crate) mod caused;
 mod coverage;
 mod facts;
 mod requests;

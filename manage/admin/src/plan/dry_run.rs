@@ -177,16 +177,14 @@ impl DryRun {
         if !self.has_request {
             return Err(Error::NothingToPlan);
         }
-        let is_bare = self.base_version().is_none();
         let last = self.end_step(teardown)?.or(self.cib);
         if let (Some(before), Some(after)) = (&self.origin, &last) {
             let change = (before, after);
             super::outcome::review(change, &self.devices, &mut self.steps, &mut self.problems);
         }
-        // Actions without a change show that the visible part of the CIB misleads the scheduler.
-        let is_misled = |first: &Stage| !first.anyway.is_empty() || !first.prevented.is_empty();
+        let first = self.base.as_ref().zip(self.steps.first());
         if matches!(self.devices, DeviceAccess::Hidden)
-            && (is_bare || self.steps.first().is_some_and(is_misled))
+            && first.is_some_and(|(cib, step)| misleads(cib, step))
         {
             self.steps.iter_mut().for_each(Stage::withhold_actions);
         }
@@ -253,6 +251,15 @@ impl DryRun {
         self.steps.push(step);
         Ok(Some(after))
     }
+}
+
+/// Returns `true` if the part of a CIB that access lists show is too small for a forecast: it lacks
+/// the root's attributes or the constraints, or the scheduler would act on it without any change.
+pub fn misleads(visible: &Element, step: &Stage) -> bool {
+    !ConfigVersion::is_shown_in(visible)
+        || visible.at(&["configuration", "constraints"]).is_none()
+        || !step.anyway.is_empty()
+        || !step.prevented.is_empty()
 }
 
 /// Determines whether the scheduler's memory is freed after a run.

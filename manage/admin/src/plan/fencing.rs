@@ -15,6 +15,7 @@ use status::text;
 use stonithd::core::Method;
 use stonithd::core::device::configured_coverage;
 
+use crate::fencing::caused::is_removed;
 use crate::fencing::gather_facts;
 use crate::{Error, Host, Result};
 
@@ -47,13 +48,20 @@ pub(super) fn review(
         return Ok(Vec::new());
     }
     let graph = TransitionGraph::from_xml(&step.graph).map_err(Error::Simulation)?;
-    let fencings: BTreeMap<String, ActionId> = graph
+    let mut fencings: BTreeMap<String, ActionId> = graph
         .actions
         .values()
         .filter(|action| action.kind == ActionKind::Cluster && action.task == Task::Fence)
         .filter(|action| action.meta("stonith_action") != Some("on"))
         .filter_map(|action| Some((action.node.clone()?, action.id)))
         .collect();
+    fencings.retain(|node, fencing| {
+        let is_spared = requested != Some(node) && is_removed(after, node);
+        if is_spared {
+            spare(step, &graph, node, *fencing);
+        }
+        !is_spared
+    });
     let unscheduled = requested.filter(|node| !fencings.contains_key(*node));
     let targets: Vec<String> =
         fencings.keys().cloned().chain(unscheduled.map(str::to_owned)).collect();
@@ -85,6 +93,24 @@ pub(super) fn review(
         problems.push(problem);
     }
     Ok(problems)
+}
+
+/// Takes the fencing of a removed remote node out of a step, and blocks what waits for it.
+fn spare(step: &mut Stage, graph: &TransitionGraph, node: &str, fencing: ActionId) {
+    let mut waiting = dependents(graph, fencing);
+    waiting.retain(|id| {
+        *id == fencing || graph.actions.get(id).is_some_and(|one| one.task != Task::Fence)
+    });
+    let actions = waiting.iter().filter_map(|id| graph.actions.get(id));
+    let subjects: BTreeSet<&str> = actions.flat_map(subjects).collect();
+    let reason = format!("it may wait for {node}, which was removed and is not fenced");
+    block(step, &reason, |id| subjects.contains(id));
+    for all in [&mut step.actions, &mut step.anyway] {
+        all.retain(|one| one.subject != node || !one.verb.starts_with("Fence"));
+    }
+    // The scheduler's warnings about the node announce its fencing.
+    step.warnings.retain(|text| text.split(' ').all(|word| word != node));
+    remove_actions(&mut step.graph, &waiting);
 }
 
 /// Returns the reason why a fencing may fail that an operator requests and that the scheduler would

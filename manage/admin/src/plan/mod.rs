@@ -21,7 +21,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use status::problem::Problem;
 
-pub use dry_run::{DryRun, Teardown, compare, upgrade};
+pub use dry_run::{DryRun, Teardown, compare, misleads, upgrade};
 pub(crate) use fencing::DeviceAccess;
 pub use host_step::{FileChanges, HostStep};
 pub use nodes::{NodeEvent, Nodes};

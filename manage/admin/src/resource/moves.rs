@@ -61,6 +61,7 @@ impl Session {
         if let Some(node) = request.node.clone().filter(|node| from.contains(node)) {
             return Err(ResourceError::AlreadyOnNode { id: id.clone(), node, promoted }.into());
         }
+        let before = cib.clone();
         if !self.is_dry_run() {
             self.check_destination(request, &from, cib)?;
         }
@@ -68,7 +69,7 @@ impl Session {
         self.add_move_constraint(request, &from)?;
         self.report_step(Progress::MoveConstraintCreated { resource: id.clone() });
         self.report_step(Progress::Applying);
-        let waited = self.wait(request.timeout);
+        let waited = self.wait_unless_looping(&before, request.timeout);
         let to = self.cib().map(|cib| request.nodes(&cib)).unwrap_or_default();
         self.change(|env| {
             let outcome = ban::clear(env, id, None, false, None);
