@@ -103,13 +103,16 @@ fn spare(step: &mut Stage, graph: &TransitionGraph, node: &str, fencing: ActionI
     });
     let actions = waiting.iter().filter_map(|id| graph.actions.get(id));
     let subjects: BTreeSet<&str> = actions.flat_map(subjects).collect();
-    let reason = format!("it may wait for {node}, which was removed and is not fenced");
-    block(step, &reason, |id| subjects.contains(id));
+    block(step, "it may wait for a removed remote node", |id| subjects.contains(id));
     for all in [&mut step.actions, &mut step.anyway] {
         all.retain(|one| one.subject != node || !one.verb.starts_with("Fence"));
     }
     // The scheduler's warnings about the node announce its fencing.
     step.warnings.retain(|text| text.split(' ').all(|word| word != node));
+    step.warnings.push(format!(
+        "The resources that may run on {node}, which was removed and is not fenced, wait until it \
+         is added again or confirmed off"
+    ));
     remove_actions(&mut step.graph, &waiting);
 }
 

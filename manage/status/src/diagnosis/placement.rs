@@ -19,6 +19,7 @@ use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::root_cause::{PromotionObstacle, RootCause, Verdict};
 use crate::seen::ClusterSnapshot;
 use crate::services::{self, Service};
+use crate::time::Time;
 use crate::verdict::{StateSource, Verdicts};
 use crate::{promotion, text};
 
@@ -100,7 +101,29 @@ pub(super) fn problems(
     }
     problems.extend(awaiting.iter().map(|(nodes, ids)| stopped_until_return(nodes, ids)));
     problems.extend((!switched_off.is_empty()).then(|| all_stopped(&switched_off)));
+    date_outages(&mut problems, document, status);
     problems
+}
+
+/// Gives the problem of a service that runs nowhere the time of its last stop, if that is recorded.
+fn date_outages(problems: &mut [Problem], document: &Element, status: &Status) {
+    let down =
+        services::all(status).into_iter().filter(|one| !problems.is_empty() && one.is_missing());
+    let mut stops: BTreeMap<&str, Option<i64>> = down.map(|one| (one.id, None)).collect();
+    let all = document.child("status").filter(|_| !stops.is_empty());
+    for history in all.into_iter().flat_map(Element::descendants) {
+        let id = history.id().filter(|_| history.name() == "lrm_resource");
+        let Some(last) = id.and_then(|id| stops.get_mut(base_id(id))) else { continue };
+        let entries = history.children().filter(|entry| entry.get("operation") == Some("stop"));
+        *last =
+            entries.map(|entry| entry.get("last-rc-change")?.parse().ok()).fold(*last, Option::max);
+    }
+    for problem in problems {
+        if let Subject::Resource(id) = &problem.subject {
+            let stop = stops.get(id.as_str()).copied().flatten();
+            problem.time = problem.time.or(stop.map(Time::from_unix_secs));
+        }
+    }
 }
 
 fn reports_outage_of(problem: &Problem, id: &str) -> bool {

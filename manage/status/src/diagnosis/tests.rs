@@ -132,6 +132,16 @@ fn a_resource_without_a_node_makes_the_cluster_unhealthy() {
 }
 
 #[test]
+fn an_outage_begins_with_the_last_stop() {
+    let history = started("a", DUMMY, 0)
+        .replace("'start'", "'stop' last-rc-change='1000'")
+        .replace("_start_", "_stop_");
+    let stopped = Cluster { history, ..cluster(&primitive("a", &[])) }.with_standby(&["n1", "n2"]);
+    let (_, incidents) = stopped.judge(&stopped.info());
+    assert_eq!(incidents[0].time, Some(Time::from_unix_secs(1000)));
+}
+
+#[test]
 fn intended_stops_are_no_problem() {
     for meta in [("target-role", "Stopped"), ("is-managed", "false"), ("maintenance", "true")] {
         cluster(&primitive("a", &[meta])).with_standby(&["n1", "n2"]).check(&[]);
