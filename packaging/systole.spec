@@ -13,7 +13,7 @@ Summary:        Cluster manager that runs services on exactly one of your machin
 License:        MIT OR Apache-2.0
 Group:          System/Management
 Source0:        systole-%{version}.tar.gz
-BuildRequires:  cargo >= 1.90
+BuildRequires:  cargo >= 1.100
 BuildRequires:  gcc
 Requires(posttrans): /usr/sbin/useradd
 Recommends:     resource-agents

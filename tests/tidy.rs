@@ -47,7 +47,7 @@ const BANNED_IN_CORES: &[(&str, &str)] = &[
     ("Instant::now", "a core is told the time"),
     ("SystemTime", "a core is told the time"),
     ("Timestamp::now", "a core is told the time"),
-    ("Zoned::now", "a core is told the time"),
+    ("ZonedDateTime::now", "a core is told the time"),
     ("thread_rng", "a core is told its random numbers"),
     ("HashMap", "order differs between runs: use BTreeMap"),
     ("HashSet", "order differs between runs: use BTreeSet"),

@@ -76,10 +76,8 @@ impl AddressConfig {
         let Ok(ip) = text.parse::<IpAddr>() else {
             return wrong(format!("ip={text} is not an IPv4 or IPv6 address"));
         };
-        for name in ["lvs_ipv6_addrlabel"] {
-            if call.is_true(name) {
-                return wrong(format!("{name} needs the IPaddr2 of package resource-agents"));
-            }
+        if call.is_true("lvs_ipv6_addrlabel") {
+            return wrong("lvs_ipv6_addrlabel needs the IPaddr2 of package resource-agents".into());
         }
         let clones = call.meta("clone_node_max").and_then(|n| n.parse::<u32>().ok()).unwrap_or(0);
         if call.is_true("CRM_meta_globally_unique") && clones > 1 {

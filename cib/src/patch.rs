@@ -304,14 +304,14 @@ impl FenwickTree {
     }
 
     fn full(len: usize) -> Self {
-        Self((0..=len).map(|i| i & i.wrapping_neg()).collect())
+        Self((0..=len).map(|i| i.isolate_lowest_one()).collect())
     }
 
     fn add(&mut self, at: usize, plus: bool) {
         let mut i = at + 1;
         while let Some(sum) = self.0.get_mut(i) {
             *sum = if plus { *sum + 1 } else { sum.saturating_sub(1) };
-            i += i & i.wrapping_neg();
+            i += i.isolate_lowest_one();
         }
     }
 

@@ -3,7 +3,6 @@
 //! The recipient is a URL. The body is JSON, and its `text` field is the summary that chat programs
 //! display.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Map, Value};
@@ -19,7 +18,7 @@ pub(super) fn post(alert: &Alert) -> Result<(), String> {
     let url = alert.recipient("an address like https://example.org/hook")?;
     let tls = TlsConfig::builder()
         .root_certs(RootCerts::PlatformVerifier)
-        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .unversioned_rustls_crypto_provider(exec::tls::provider())
         .build();
     let agent: Agent = Agent::config_builder()
         .timeout_global(Some(REQUEST_TIMEOUT))

@@ -22,6 +22,7 @@ mod run;
 pub mod secrets;
 pub mod spare_copies;
 pub mod supervise;
+pub mod tls;
 mod zone;
 
 pub use boot::{boot_id, random_id};

@@ -244,8 +244,8 @@ fn parse_time(text: &str) -> Option<i64> {
     };
     let mut parts = parts.into_iter().map(|part| number(part, 1..=2));
     let hour = parts.next()??;
-    let minute = parts.next().map_or(Some(0), |m| m)?;
-    let second = parts.next().map_or(Some(0), |s| s)?;
+    let minute = parts.next().unwrap_or(Some(0))?;
+    let second = parts.next().unwrap_or(Some(0))?;
     let end_of_day = hour == 24 && minute == 0 && second == 0;
     let fits = parts.next().is_none() && (hour < 24 || end_of_day) && minute < 60 && second < 60;
     fits.then_some(hour * 3600 + minute * 60 + second)

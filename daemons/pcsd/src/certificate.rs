@@ -106,7 +106,7 @@ fn keep_copies(paths: &Paths) -> Result<(), StoreError> {
 pub(crate) fn server_config(
     server_certificate: Arc<ServerCertificate>,
 ) -> Result<ServerConfig, CertificateError> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = exec::tls::provider();
     Ok(ServerConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()?
         .with_no_client_auth()

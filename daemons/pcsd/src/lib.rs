@@ -92,7 +92,6 @@ enum Helper {
 }
 
 /// Runs the daemon until it receives SIGTERM or SIGINT.
-#[must_use]
 pub fn main(options: &Options) -> ExitCode {
     exec::daemon::begin(c"pcsd");
     let paths = Paths::under(std::env::var_os(model::paths::ROOT_VARIABLE));

@@ -70,7 +70,7 @@ impl Identity {
 pub(super) fn connector(path: &Path) -> Result<TlsConnector, KeyError> {
     let build = || -> Result<ClientConfig, Cause> {
         let Identity { roots, chain, key } = Identity::derive(path)?;
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = exec::tls::provider();
         let builder = ClientConfig::builder_with_provider(provider);
         let builder = builder.with_protocol_versions(&[&rustls::version::TLS13])?;
         Ok(builder.with_root_certificates(roots).with_client_auth_cert(chain, key)?)
@@ -83,7 +83,7 @@ pub(super) fn connector(path: &Path) -> Result<TlsConnector, KeyError> {
 pub(super) fn acceptor(path: &Path) -> Result<TlsAcceptor, KeyError> {
     let build = || -> Result<ServerConfig, Cause> {
         let Identity { roots, chain, key } = Identity::derive(path)?;
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = exec::tls::provider();
         let clients =
             WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
         let builder = ServerConfig::builder_with_provider(provider);
@@ -110,7 +110,7 @@ mod tests {
         let key = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&key, "key").unwrap();
         let [own, peer] = [(); 2].map(|()| Identity::derive(key.path()).unwrap());
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = exec::tls::provider();
         let verifier = WebPkiClientVerifier::builder_with_provider(own.roots.into(), provider);
         let verifier = verifier.build().unwrap();
         for secs in [0, u32::MAX.into()] {

@@ -69,7 +69,7 @@ impl Checkpoints {
 impl Checkpoint {
     fn new(number: Option<u64>, modified: SystemTime) -> Self {
         let time = Timestamp::try_from(modified).ok();
-        let local = time.map(|time| time.to_zoned(clock::zone().clone()));
+        let local = time.map(|time| time.to_zoned_datetime(clock::zone().clone()));
         Self {
             number,
             date: local.map(|time| time.strftime("%FT%T%:z").to_string()),

@@ -273,7 +273,7 @@ async fn connect(
     pinned: Option<String>,
 ) -> Result<(tokio_rustls::client::TlsStream<TcpStream>, String), PcsdError> {
     let unreachable = |error: std::io::Error| PcsdError::Unreachable(reason(&error));
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = exec::tls::provider();
     let verifier = PinnedVerifier { fingerprint: pinned, provider: Arc::clone(&provider) };
     let config = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
@@ -421,7 +421,7 @@ mod tests {
         pair: rustls::sign::CertifiedKey,
         version: &'static rustls::SupportedProtocolVersion,
     ) -> bool {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = exec::tls::provider();
         let config = rustls::ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&[version])
             .unwrap()

@@ -132,7 +132,6 @@ fn reserve(file: &fs::File, length: usize) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use std::io::Read as _;
     use std::os::unix::fs::PermissionsExt as _;
 
     use super::*;

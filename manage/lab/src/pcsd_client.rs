@@ -50,7 +50,7 @@ impl PcsdClient {
         let build = || -> Result<Self, Box<dyn std::error::Error + Send + Sync>> {
             let mut roots = RootCertStore::empty();
             roots.add(CertificateDer::from_pem_slice(pem.as_bytes())?)?;
-            let provider = Arc::new(rustls::crypto::ring::default_provider());
+            let provider = exec::tls::provider();
             let tls = ClientConfig::builder_with_provider(provider)
                 .with_safe_default_protocol_versions()?
                 .with_root_certificates(roots)

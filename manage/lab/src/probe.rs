@@ -132,8 +132,12 @@ fn echo_request(sequence: u16) -> [u8; 16] {
     packet[0] = 8;
     packet[4..6].copy_from_slice(&0x5359_u16.to_be_bytes());
     packet[6..8].copy_from_slice(&sequence.to_be_bytes());
-    let sum: u32 =
-        packet.chunks_exact(2).map(|pair| u32::from(u16::from_be_bytes([pair[0], pair[1]]))).sum();
+    let sum: u32 = packet
+        .as_chunks::<2>()
+        .0
+        .iter()
+        .map(|pair| u32::from(u16::from_be_bytes([pair[0], pair[1]])))
+        .sum();
     let folded = (sum & 0xffff) + (sum >> 16);
     let checksum = !u16::try_from((folded & 0xffff) + (folded >> 16)).unwrap_or(u16::MAX);
     packet[2..4].copy_from_slice(&checksum.to_be_bytes());
@@ -159,7 +163,9 @@ mod tests {
     fn an_echo_request_sums_to_zero() {
         let packet = echo_request(7);
         let sum: u32 = packet
-            .chunks_exact(2)
+            .as_chunks::<2>()
+            .0
+            .iter()
             .map(|pair| u32::from(u16::from_be_bytes([pair[0], pair[1]])))
             .sum();
         assert_eq!((sum & 0xffff) + (sum >> 16), 0xffff);

@@ -10,7 +10,9 @@ use model::calendar::Moment;
 pub fn local_text(seconds: i64) -> String {
     Timestamp::from_second(seconds).map_or_else(
         |_| "unknown".to_owned(),
-        |moment| moment.to_zoned(zone().clone()).strftime("%a %b %e %H:%M:%S %Y").to_string(),
+        |moment| {
+            moment.to_zoned_datetime(zone().clone()).strftime("%a %b %e %H:%M:%S %Y").to_string()
+        },
     )
 }
 
@@ -22,13 +24,13 @@ pub fn write(moment: Timestamp) -> String {
 /// Formats milliseconds since the epoch as local date and time.
 pub fn local(ms: i64) -> String {
     let moment = Timestamp::from_millisecond(ms).unwrap_or_default();
-    moment.to_zoned(zone().clone()).strftime("%Y-%m-%d %H:%M:%S").to_string()
+    moment.to_zoned_datetime(zone().clone()).strftime("%Y-%m-%d %H:%M:%S").to_string()
 }
 
 /// Formats milliseconds since the epoch as local time of day.
 pub(crate) fn time_of_day(ms: i64) -> String {
     let moment = Timestamp::from_millisecond(ms).unwrap_or_default();
-    moment.to_zoned(zone().clone()).strftime("%H:%M:%S").to_string()
+    moment.to_zoned_datetime(zone().clone()).strftime("%H:%M:%S").to_string()
 }
 
 /// Returns the current time as ISO 8601 in UTC.

@@ -92,7 +92,7 @@ pub struct LastChange {
 
 fn parse_utc(text: &str) -> Option<Time> {
     let parsed = jiff::fmt::strtime::parse("%a %b %d %H:%M:%S %Y", text).ok()?;
-    let zoned = parsed.to_datetime().ok()?.to_zoned(jiff::tz::TimeZone::UTC).ok()?;
+    let zoned = parsed.to_datetime().ok()?.to_zoned_datetime(jiff::tz::TimeZone::UTC).ok()?;
     Some(Time::from_unix_secs(zoned.timestamp().as_second()))
 }
 

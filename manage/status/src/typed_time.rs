@@ -1,7 +1,7 @@
 //! Parses the times that users pass to options such as `--from` and `--at`.
 
 use jiff::civil::{Date, DateTime, Time};
-use jiff::{Span, Timestamp, Zoned};
+use jiff::{Span, Timestamp, ZonedDateTime};
 use model::calendar::Moment;
 
 use crate::clock;
@@ -11,7 +11,7 @@ pub const EXAMPLES: &str = "a date (2026-12-22), a time of day (03:14), both (\"
 
 /// Parses a time. A time without a zone is local time.
 pub fn parse(text: &str) -> Option<Timestamp> {
-    parse_at(text, &Timestamp::now().to_zoned(clock::zone().clone()))
+    parse_at(text, &Timestamp::now().to_zoned_datetime(clock::zone().clone()))
 }
 
 /// Parses a time and rounds it up to the last second of the given minute or day. For example,
@@ -43,7 +43,7 @@ pub fn moment(text: &str, now: Moment) -> Option<Moment> {
     })
 }
 
-fn parse_at(text: &str, now: &Zoned) -> Option<Timestamp> {
+fn parse_at(text: &str, now: &ZonedDateTime) -> Option<Timestamp> {
     let text = text.trim();
     let text = text
         .strip_suffix("UTC")
@@ -58,7 +58,7 @@ fn parse_at(text: &str, now: &Zoned) -> Option<Timestamp> {
         return Some(time);
     }
     if let Some(local) = local(&text, now.datetime()) {
-        return Some(local.to_zoned(now.time_zone().clone()).ok()?.timestamp());
+        return Some(local.to_zoned_datetime(now.time_zone().clone()).ok()?.timestamp());
     }
     let present =
         Moment { seconds: now.timestamp().as_second(), offset: now.offset().seconds().into() };
@@ -115,7 +115,7 @@ mod tests {
     #[test]
     fn dates_times_of_day_zones_and_ages_are_read() {
         let zone = TimeZone::posix("CET-1CEST,M3.5.0,M10.5.0/3").unwrap();
-        let now = "2026-12-22T11:00Z".parse::<Timestamp>().unwrap().to_zoned(zone);
+        let now = "2026-12-22T11:00Z".parse::<Timestamp>().unwrap().to_zoned_datetime(zone);
         for (text, expected) in [
             ("2026-12-22", "2026-12-21T23:00Z"),
             ("20261222", "2026-12-21T23:00Z"),

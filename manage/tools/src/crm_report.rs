@@ -71,7 +71,7 @@ fn report(arguments: &[String], pcs: fn(&[String]) -> i32) -> Result<ExitCode, T
     if let Some((_, why)) = UNSUPPORTED_OPTIONS.iter().find(|(name, _)| options.has(name)) {
         return Err(fail(ExitCode::Usage, why));
     }
-    let now = jiff::Timestamp::now().to_zoned(exec::local_zone());
+    let now = jiff::Timestamp::now().to_zoned_datetime(exec::local_zone());
     let today = now.strftime("%Y-%m-%d").to_string();
     let Some(from) = options.value("from") else {
         return Err(fail(

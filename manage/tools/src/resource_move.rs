@@ -57,7 +57,7 @@ fn until(call: &Invocation) -> Result<Option<String>, ToolOutput> {
     let end = text
         .parse::<Span>()
         .ok()
-        .and_then(|span| Timestamp::now().to_zoned(TimeZone::UTC).checked_add(span).ok());
+        .and_then(|span| Timestamp::now().to_zoned_datetime(TimeZone::UTC).checked_add(span).ok());
     match end {
         Some(end) => Ok(Some(end.strftime("%Y-%m-%d %H:%M:%SZ").to_string())),
         None => Err(fail(

@@ -1,6 +1,6 @@
 //! The result of a handler.
 
-use maud::Markup;
+use maud::Html;
 
 /// The result of a handler.
 #[derive(Debug)]
@@ -31,11 +31,11 @@ impl Reply {
 pub(crate) struct Page {
     pub(crate) title: String,
     pub(crate) section: Option<Section>,
-    pub(crate) content: Markup,
+    pub(crate) content: Html,
     /// The text beside the heading, such as a state or an agent.
-    pub(crate) subtitle: Markup,
+    pub(crate) subtitle: Html,
     /// The buttons beside the heading.
-    pub(crate) actions: Markup,
+    pub(crate) actions: Html,
     pub(crate) mode: Mode,
     pub(crate) status: u16,
 }
@@ -92,24 +92,24 @@ impl Page {
     pub(crate) fn new(
         section: impl Into<Option<Section>>,
         title: impl Into<String>,
-        content: Markup,
+        content: Html,
     ) -> Self {
         Self {
             title: title.into(),
             section: section.into(),
             content,
-            subtitle: Markup::default(),
-            actions: Markup::default(),
+            subtitle: Html::default(),
+            actions: Html::default(),
             mode: Mode::Live,
             status: 200,
         }
     }
 
-    pub(crate) fn subtitle(self, subtitle: Markup) -> Self {
+    pub(crate) fn subtitle(self, subtitle: Html) -> Self {
         Self { subtitle, ..self }
     }
 
-    pub(crate) fn actions(self, actions: Markup) -> Self {
+    pub(crate) fn actions(self, actions: Html) -> Self {
         Self { actions, ..self }
     }
 

@@ -18,7 +18,6 @@ pub const ROLE: &str = "web-worker";
 /// Reads a request from standard input, and writes the response to standard output.
 ///
 /// The worker has only the rights of its process, so it need not trust its input.
-#[must_use]
 pub fn main() -> ExitCode {
     let Ok((request, body)) = read_request() else { return ExitCode::FAILURE };
     client::agent_files::allow_only_listed();

@@ -298,8 +298,8 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
     };
     let mut members = None;
     let mut instances = None;
-    let mut pairs = rest.chunks_exact(2);
-    for pair in &mut pairs {
+    let (pairs, remainder) = rest.as_chunks::<2>();
+    for pair in pairs {
         match pair[0].as_str() {
             "on-node" => node = Some(pair[1].as_str()),
             "members" => members = Some(quantifier("members", &pair[1])?),
@@ -307,7 +307,7 @@ fn is_state(context: &mut Context, cib: &Element, id: &str, words: &[String]) ->
             _ => return Err(usage("is-state")),
         }
     }
-    if !pairs.remainder().is_empty() {
+    if !remainder.is_empty() {
         return Err(usage("is-state"));
     }
     let Some(element) = resource::find(cib, id) else {

@@ -19,4 +19,4 @@ pub(crate) mod task;
 pub(crate) mod values;
 
 /// A list that stores a single element without allocating.
-pub(crate) type Few<T> = smallvec::SmallVec<[T; 1]>;
+pub(crate) type Few<T> = smallvec::SmallVec<T, 1>;

@@ -72,7 +72,7 @@ fn first_actions(
     {
         return found;
     }
-    Few::from_buf([book.simple(cluster, rsc, task, None, true)])
+    Few::from([book.simple(cluster, rsc, task, None, true)])
 }
 
 impl Planned {

@@ -589,7 +589,7 @@ impl ActionBook {
     /// Returns the actions on one side of an ordering, newest first.
     pub(crate) fn at(&self, point: OrderingSide) -> Few<ActionIx> {
         match point {
-            OrderingSide::Action(action) => Few::from_buf([action]),
+            OrderingSide::Action(action) => Few::from([action]),
             OrderingSide::Task(resource, task) => self.matching(resource, Key::once(task), None),
         }
     }

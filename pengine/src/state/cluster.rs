@@ -433,7 +433,7 @@ impl Cluster {
     /// Returns a resource and all its descendants, parents first.
     pub(crate) fn family(&self, resource: ResourceIx) -> Few<ResourceIx> {
         if self[resource].children.is_empty() {
-            return Few::from_buf([resource]);
+            return Few::from([resource]);
         }
         let mut found = Vec::new();
         let mut stack = vec![resource];

@@ -72,7 +72,7 @@ impl Syslog {
 impl Sink for Syslog {
     fn write(&mut self, level: Level, lines: &[u8]) -> io::Result<()> {
         let priority = FACILITY * 8 + severity(level);
-        let time = Timestamp::now().to_zoned(self.zone.clone()).strftime("%b %e %H:%M:%S");
+        let time = Timestamp::now().to_zoned_datetime(self.zone.clone()).strftime("%b %e %H:%M:%S");
         let (name, process) = (self.name, std::process::id());
         let mut message = format!("<{priority}>{time} {name}[{process}]: ").into_bytes();
         message.extend_from_slice(lines.trim_ascii_end());

@@ -298,7 +298,7 @@ impl Controller {
                 let planned = planned.filter(|key| key.node == node);
                 let unknown: BTreeSet<String> =
                     planned.map(|key| key.resource.to_string()).collect();
-                let unknown = Some(unknown).filter(|_| !self.facts().omits_probes(node, graph));
+                let unknown = (!self.facts().omits_probes(node, graph)).then_some(unknown);
                 self.quarantines.set(node, Stage::Probing { unknown });
             }
         }

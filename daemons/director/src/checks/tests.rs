@@ -89,7 +89,7 @@ async fn a_web_server_must_answer_with_the_status_and_text_that_are_wanted() {
 async fn an_encrypted_site_is_asked_for_by_its_name() {
     let made = rcgen::generate_simple_self_signed(["other.example".to_owned()]).unwrap();
     let key = rustls::pki_types::PrivateKeyDer::Pkcs8(made.signing_key.serialize_der().into());
-    let provider = std::sync::Arc::new(rustls::crypto::ring::default_provider());
+    let provider = exec::tls::provider();
     let setup =
         rustls::ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
     let setup =

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::crypto::{CryptoProvider, ring};
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
 use tokio::net::TcpStream;
@@ -54,7 +54,7 @@ impl ServerCertVerifier for AnyCertificate {
 }
 
 pub(super) fn configuration() -> Arc<ClientConfig> {
-    let provider = Arc::new(ring::default_provider());
+    let provider = exec::tls::provider();
     let verifier = Arc::new(AnyCertificate(Arc::clone(&provider)));
     let versions =
         ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();

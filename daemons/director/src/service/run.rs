@@ -617,5 +617,5 @@ fn now_as_text() -> String {
 /// Formats a future time for people. It names the zone, because other hosts show the text.
 fn local_time_after(from_now: Duration) -> String {
     let time = jiff::Timestamp::now().checked_add(from_now).unwrap_or(jiff::Timestamp::MAX);
-    time.to_zoned(exec::local_zone()).strftime("%Y-%m-%d %H:%M:%S %Z").to_string()
+    time.to_zoned_datetime(exec::local_zone()).strftime("%Y-%m-%d %H:%M:%S %Z").to_string()
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use exec::fence_agent::Parameters;
 use exec::{Limits, Program};
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 use tokio::sync::mpsc;
 
 use crate::core::Input;
@@ -39,7 +39,7 @@ impl Alerts {
             return;
         }
         self.sequence += 1;
-        let now = Timestamp::now().to_zoned(status::clock::zone().clone());
+        let now = Timestamp::now().to_zoned_datetime(status::clock::zone().clone());
         for mut call in calls {
             let mut set = |name: &str, value: String| {
                 call.environment.insert(format!("CRM_alert_{name}"), value);
@@ -66,7 +66,7 @@ impl Alerts {
 }
 
 /// Formats a time like `date`, including `%N` with a width such as `%06N`.
-fn format_time(now: &Zoned, format: &str) -> String {
+fn format_time(now: &ZonedDateTime, format: &str) -> String {
     let nanoseconds = format!("{:09}", now.timestamp().subsec_nanosecond());
     let mut rest = format;
     let mut plain = String::new();
@@ -149,7 +149,7 @@ mod tests {
     #[test]
     fn times_are_formatted_with_the_specifiers_of_date() {
         let at: jiff::Timestamp = "2026-01-02T03:04:05.123456789Z".parse().unwrap();
-        let at = at.to_zoned(jiff::tz::TimeZone::UTC);
+        let at = at.to_zoned_datetime(jiff::tz::TimeZone::UTC);
         for (format, text) in [
             ("%H:%M:%S.%06N", "03:04:05.123456"),
             ("%Y-%m-%d %N", "2026-01-02 123456789"),
@@ -159,6 +159,9 @@ mod tests {
             assert_eq!(format_time(&at, format), text, "{format}");
         }
         let early: jiff::Timestamp = "2026-01-02T03:04:05.000042Z".parse().unwrap();
-        assert_eq!(format_time(&early.to_zoned(jiff::tz::TimeZone::UTC), "%06N"), "000042");
+        assert_eq!(
+            format_time(&early.to_zoned_datetime(jiff::tz::TimeZone::UTC), "%06N"),
+            "000042"
+        );
     }
 }

@@ -494,8 +494,8 @@ fn archive(cib_dir: &Path, document: &Element, why: &str) {
         .duration_since(std::time::UNIX_EPOCH)
         .map_or(0, |since| since.as_secs());
     let path = cib_dir.join(format!("cib-{why}-{time}.xml"));
-    if let Some(patch) =
-        Some(document).filter(|_| why == "diverged").and_then(|d| own_changes(cib_dir, d))
+    if why == "diverged"
+        && let Some(patch) = own_changes(cib_dir, document)
     {
         let path = path.with_extension("patch");
         match files::replace(&path, patch.to_xml().as_bytes(), FileOptions::CONFIGURATION) {

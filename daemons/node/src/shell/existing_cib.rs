@@ -241,7 +241,10 @@ pub(super) async fn submit_with_retry(
     loop {
         let (reply, answer) = oneshot::channel();
         let request = ToolRequest::Change(change.clone());
-        tools.send(ToolInput::Submit { id: INTERNAL_TOOL_ID, request, reply }).await.ok()?;
+        tools
+            .send(ToolInput::Submit { id: INTERNAL_TOOL_ID, request: Box::new(request), reply })
+            .await
+            .ok()?;
         let outcome = answer.await.ok()?;
         #[allow(clippy::wildcard_enum_match_arm, reason = "all others are final")]
         match outcome.code {

@@ -406,7 +406,7 @@ impl Daemon {
         match input {
             ToolInput::Submit { id, request, reply } => {
                 self.io.publisher.register(id, reply);
-                self.step(Input::Tool { id, request });
+                self.step(Input::Tool { id, request: *request });
             }
             ToolInput::Gone(id) => {
                 self.io.publisher.forget(id);

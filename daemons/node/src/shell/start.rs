@@ -104,7 +104,7 @@ pub fn main() -> ExitCode {
     }
     if let Err(error) = sbd::unit::check_started(&paths, sbd::unit::NodeKind::Cluster) {
         record_start_failure(&paths, &error);
-        refuse(&error.to_string());
+        report_refusal(&error.to_string());
         return ExitCode::from(NO_RESTART);
     }
     let threads = |name: &str| {
@@ -169,9 +169,13 @@ fn record_start_failure(paths: &Paths, reason: &impl std::fmt::Display) {
 }
 
 fn refuse(text: &str) -> ExitCode {
+    report_refusal(text);
+    ExitCode::FAILURE
+}
+
+fn report_refusal(text: &str) {
     tracing::error!("{text}");
     exec::notify::failed(text);
-    ExitCode::FAILURE
 }
 
 /// Builds the logging setup from Pacemaker's host settings. Membership messages also follow the

@@ -164,8 +164,10 @@ impl StartupTasks {
         let request = ToolRequest::Attributes { caller: Caller::default(), changes: vec![change] };
         let (reply, response) = oneshot::channel();
         // Both fail only when the process is exiting.
-        let _sent =
-            self.tools.send(ToolInput::Submit { id: INTERNAL_TOOL_ID, request, reply }).await;
+        let _sent = self
+            .tools
+            .send(ToolInput::Submit { id: INTERNAL_TOOL_ID, request: Box::new(request), reply })
+            .await;
         let _done = response.await;
     }
 

@@ -48,7 +48,7 @@ pub(crate) type FoundAttributes = Result<Vec<(String, String, String)>, message:
 #[derive(Debug)]
 pub(crate) enum ToolInput {
     /// A request and the channel for its response.
-    Submit { id: ToolId, request: ToolRequest, reply: oneshot::Sender<message::Outcome> },
+    Submit { id: ToolId, request: Box<ToolRequest>, reply: oneshot::Sender<message::Outcome> },
     /// The tool disconnected before it received its response.
     Gone(ToolId),
     /// A warning for the operator from another task of this daemon.
@@ -282,7 +282,10 @@ impl Tools {
     async fn ask(&self, request: ToolRequest) -> Result<Response<Outcome>, Status> {
         let id = ToolId(self.next.fetch_add(1, Ordering::Relaxed));
         let (reply, answer) = oneshot::channel();
-        self.inputs.send(ToolInput::Submit { id, request, reply }).await.map_err(ending)?;
+        self.inputs
+            .send(ToolInput::Submit { id, request: Box::new(request), reply })
+            .await
+            .map_err(ending)?;
         let mut waiting = DisconnectGuard { id, inputs: self.inputs.clone(), answered: false };
         let outcome = answer.await.map_err(ending)?;
         waiting.answered = true;

@@ -82,9 +82,7 @@ impl Tasks {
                 }
                 task.messages.push(shorten(&text));
             }
-            Frame::Waiting(text) => {
-                task.waiting = Some(shorten(&text)).filter(|_| !text.is_empty())
-            }
+            Frame::Waiting(text) => task.waiting = (!text.is_empty()).then(|| shorten(&text)),
             Frame::Committed(version) => task.version = Some(shorten(&version)),
             Frame::Finished(error) => {
                 task.state = if error.is_some() { TaskState::Failed } else { TaskState::Done };

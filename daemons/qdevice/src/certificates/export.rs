@@ -47,7 +47,7 @@ impl Export {
         if keys.is_empty() {
             return Ok(Credentials { authorities, identity: None });
         }
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = exec::tls::provider();
         // After a renewal, the nickname has several certificates. The newest one with a key is used.
         let mut certificates: Vec<_> =
             certificates.iter().cloned().map(CertificateDer::from).collect();

@@ -86,7 +86,7 @@ impl CredentialCache {
                 ));
             }
         }
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = exec::tls::provider();
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(credentials.authorities);
         let verifier = Verifier { roots, algorithms: provider.signature_verification_algorithms };

@@ -89,7 +89,7 @@ pub(super) fn create(
         false
     };
     if let Some(stickiness) = context.stickiness {
-        for id in promoted.iter().chain(Some(&group).filter(|_| has_members)) {
+        for id in promoted.iter().chain(has_members.then_some(&group)) {
             service::set_stickiness(id, stickiness, plan);
         }
     }

@@ -2,7 +2,7 @@
 
 use action::Action;
 use admin::action::Change;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Proposal, check_rights};
 use crate::context::Context;
@@ -50,7 +50,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
 }
 
 /// Renders one edit. A new resource has no page yet, so its row has the forms for its constraints.
-fn row(context: &Context, at: usize, edit: &Change) -> Markup {
+fn row(context: &Context, at: usize, edit: &Change) -> Html {
     let created = edit.actions.iter().find_map(|action| match action {
         Action::ResourceCreate(create) => Some(create.resource.as_str()),
         _ => None,

@@ -59,9 +59,9 @@ pub(crate) struct Preview {
     pub(crate) sealed: String,
 }
 
-impl maud::Render for Preview {
-    fn render(&self) -> maud::Markup {
-        plan_view::describe(&self.plan, &self.warnings)
+impl maud::ToHtml for Preview {
+    fn append_html_to(&self, output: &mut maud::Output) {
+        output.push(plan_view::describe(&self.plan, &self.warnings));
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use admin::action::{Change, ChangePlan};
 use admin::plan::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::plan::{Consequence, Stage};
 
 use crate::context::Context;
@@ -77,7 +77,7 @@ impl PlanView<'_> {
         Page::new(None, self.title.clone(), content).mode(Mode::Dialog)
     }
 
-    fn confirmation(&self, name: &str) -> Markup {
+    fn confirmation(&self, name: &str) -> Html {
         let is_wrong = self.notice == Some(Notice::WrongName);
         html! {
             div.field {
@@ -95,7 +95,7 @@ fn is_empty(ChangePlan { plan, effects, .. }: &ChangePlan) -> bool {
 }
 
 /// Renders the warnings, the consequences and the commands of a plan.
-pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup {
+pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Html {
     let ChangePlan { commands, plan, effects } = change_plan;
     let is_empty = is_empty(change_plan);
     let warnings = warnings.iter().chain(plan.steps.iter().flat_map(|step| &step.warnings));
@@ -130,7 +130,7 @@ pub(super) fn describe(change_plan: &ChangePlan, warnings: &[String]) -> Markup 
 }
 
 /// Renders one step of a plan. `later` are the steps that follow it.
-fn stage(stage: &Stage, later: &[Stage]) -> Markup {
+fn stage(stage: &Stage, later: &[Stage]) -> Html {
     let starts = later.iter().flat_map(|step| &step.actions).filter(|one| one.verb == "Start");
     let restarted: BTreeSet<&str> = starts.map(|one| one.subject.as_str()).collect();
     let consequences = |all| consequences(all, &restarted);
@@ -147,7 +147,7 @@ fn stage(stage: &Stage, later: &[Stage]) -> Markup {
     }
 }
 
-fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Markup {
+fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Html {
     let rows = html! {
         @for one in all {
             tr {
@@ -163,7 +163,7 @@ fn consequences(all: &[Consequence], restarted: &BTreeSet<&str>) -> Markup {
     ui::table(&["Action", "Where and why", "Outage"], &rows)
 }
 
-fn outage(action: &Consequence, is_restarted: bool) -> Markup {
+fn outage(action: &Consequence, is_restarted: bool) -> Html {
     match (action.blocked, action.down_ms, action.verb.as_str()) {
         (true, ..) => State::Failed.label("cannot be done now"),
         (_, Some(ms), _) => {
@@ -174,7 +174,7 @@ fn outage(action: &Consequence, is_restarted: bool) -> Markup {
         (_, None, "Stop") if action.subject.contains(':') => State::Warning.label("this instance"),
         (_, None, "Stop") => State::Warning.label("stays stopped"),
         (_, None, "Move" | "Restart" | "Recover") => State::Warning.label("yes, not measured yet"),
-        _ => Markup::default(),
+        _ => Html::default(),
     }
 }
 

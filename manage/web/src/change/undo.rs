@@ -2,18 +2,18 @@
 
 use action::ConfigUndo;
 use admin::ConfigVersion;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::context::Context;
 use crate::ui;
 
 /// Renders the button for the change that has produced `version`.
-pub(crate) fn button(context: &Context, version: ConfigVersion) -> Markup {
+pub(crate) fn button(context: &Context, version: ConfigVersion) -> Html {
     ui::button(context, "Undo", &ConfigUndo { version: Some(version.to_string()) }.into())
 }
 
 /// Renders the button for the finished task of the request, unless it has left nothing to undo.
-pub(super) fn of_task(context: &mut Context) -> Markup {
+pub(super) fn of_task(context: &mut Context) -> Html {
     let version =
         context.request.task.as_ref().and_then(|task| task.version.as_ref()?.parse().ok());
     // Other users cannot read the checkpoints. Their disabled button says so.

@@ -1,6 +1,6 @@
 //! The fields of forms.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::secret;
 
 /// One input of a form, with its label and help.
@@ -112,7 +112,7 @@ impl Field {
     }
 
     /// Renders the field. `id` must be unique on the page.
-    pub(crate) fn render(&self, id: &str, errors: &[&str]) -> Markup {
+    pub(crate) fn render(&self, id: &str, errors: &[&str]) -> Html {
         let notes_id = format!("{id}-notes");
         let described_by =
             (!self.help.is_empty() || !errors.is_empty()).then_some(notes_id.as_str());

@@ -8,7 +8,7 @@ pub(crate) mod pairs;
 
 use action::Action;
 use admin::action::{Change, FieldError};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use field::{Field, FieldKind, choices, labelled};
@@ -34,7 +34,7 @@ pub(crate) struct Form {
 pub(crate) struct FormView {
     pub(crate) section: Option<Section>,
     pub(crate) title: String,
-    pub(crate) introduction: Markup,
+    pub(crate) introduction: Html,
     pub(crate) groups: Vec<Group>,
     /// The page to return to if the user cancels.
     pub(crate) back: String,
@@ -171,7 +171,7 @@ impl FormView {
         Self {
             section: Some(section),
             title: title.into(),
-            introduction: Markup::default(),
+            introduction: Html::default(),
             groups,
             back: back.into(),
         }
@@ -215,7 +215,7 @@ impl FormView {
     }
 
     /// Renders the fields, with each error of `failure` at its field.
-    pub(crate) fn render_fields(&self, failure: Option<&Failure>) -> Markup {
+    pub(crate) fn render_fields(&self, failure: Option<&Failure>) -> Html {
         let errors = failure.iter().flat_map(|failure| &failure.fields);
         let marked: Vec<(&Field, &str)> = errors
             .filter_map(|error| Some((self.field_of(error)?, error.message.as_str())))

@@ -1,12 +1,12 @@
 //! The lockspaces on the overview of a cluster with shared storage.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::lockspaces::{Lockspace, LockspaceState};
 
 use crate::ui::{self, State};
 
 /// Renders the section of lockspaces, or nothing if the cluster has none.
-pub(super) fn render(lockspaces: &[Lockspace]) -> Markup {
+pub(super) fn render(lockspaces: &[Lockspace]) -> Html {
     if lockspaces.is_empty() {
         return html! {};
     }
@@ -15,7 +15,7 @@ pub(super) fn render(lockspaces: &[Lockspace]) -> Markup {
     ui::section("lockspaces", "Lockspaces of shared storage", &html! {}, &table)
 }
 
-fn row(lockspace: &Lockspace) -> Markup {
+fn row(lockspace: &Lockspace) -> Html {
     let state = match lockspace.state {
         LockspaceState::Running => State::Well,
         LockspaceState::Changing => State::Changing,

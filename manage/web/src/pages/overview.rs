@@ -2,7 +2,7 @@
 
 use admin::explain::{ExplainRequest, ResourceReport};
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::incident::Incident;
 use status::problem::Severity;
 
@@ -69,7 +69,7 @@ fn may_run_elsewhere(state: &ClusterState) -> bool {
 
 /// Renders the sentence that tells whether all is well. `is_filtered` is `true` if access lists
 /// hide a part of the cluster.
-fn headline(incidents: &[Incident], instances: &[Instance<'_>], is_filtered: bool) -> Markup {
+fn headline(incidents: &[Incident], instances: &[Instance<'_>], is_filtered: bool) -> Html {
     let urgent = || incidents.iter().filter(|one| one.severity > Severity::Notice);
     let in_state = |state| instances.iter().filter(|one| one.state == state).count();
     let [failed, unknown, changing, disabled] =
@@ -127,7 +127,7 @@ fn headline(incidents: &[Incident], instances: &[Instance<'_>], is_filtered: boo
 }
 
 /// Renders the stopped resources, each with its cause and its remedy.
-fn not_running(context: &mut Context, inactive: &[&Instance<'_>]) -> Markup {
+fn not_running(context: &mut Context, inactive: &[&Instance<'_>]) -> Html {
     let request = ExplainRequest { without_runtime: true, ..ExplainRequest::default() };
     // The list is still useful without the causes.
     let reports =
@@ -153,7 +153,7 @@ fn not_running(context: &mut Context, inactive: &[&Instance<'_>]) -> Markup {
     )
 }
 
-fn first_steps(context: &Context) -> Markup {
+fn first_steps(context: &Context) -> Html {
     let buttons = html! {
         @if context.write_denial().is_none() {
             a.button href="/agents?fencing=true" { "Add a fence device…" }

@@ -1,7 +1,7 @@
 //! The display of what runs where, for the present or for a past moment.
 
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::{NodeKind, NodeStatus};
 use status::remote_nodes::RemoteNode;
 use status::time::Time;
@@ -22,11 +22,7 @@ pub(super) fn fits_cards(state: &ClusterState, instances: &[Instance<'_>]) -> bo
 }
 
 /// Renders the nodes with their resources. Only the state of a running cluster gets buttons.
-pub(super) fn render(
-    context: &Context,
-    state: &ClusterState,
-    instances: &[Instance<'_>],
-) -> Markup {
+pub(super) fn render(context: &Context, state: &ClusterState, instances: &[Instance<'_>]) -> Html {
     let nodes = &state.snapshot.status.nodes;
     let table = || {
         ui::section(
@@ -70,7 +66,7 @@ fn card(
     state: &ClusterState,
     (node, remote): (&NodeStatus, Option<&RemoteNode>),
     instances: &[Instance<'_>],
-) -> Markup {
+) -> Html {
     let (node_state, word) = remote_nodes::state_of_any(state, node, remote);
     let here: Vec<&Instance<'_>> = instances.iter().filter(|one| one.is_on(&node.name)).collect();
     let live_node =
@@ -109,7 +105,7 @@ fn card(
     }
 }
 
-fn instance(state: &ClusterState, instance: &Instance<'_>) -> Markup {
+fn instance(state: &ClusterState, instance: &Instance<'_>) -> Html {
     // A past state links to the explanation of that time.
     let time = jiff::Timestamp::from_second(state.time.unix_secs()).unwrap_or_default();
     let at = if state.live.is_none() { time.to_string() } else { String::new() };
@@ -131,7 +127,7 @@ fn address<'a>(state: &'a ClusterState, instance: &Instance<'_>) -> Option<&'a s
 }
 
 /// Renders the button for the most likely next step with a node.
-fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
+fn node_button(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Html {
     let node = status.name.clone();
     if let Some(remote) = remote.filter(|_| !status.online)
         && (!status.unclean || status.kind == NodeKind::Guest)

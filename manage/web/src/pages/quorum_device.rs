@@ -1,6 +1,6 @@
 //! The quorum device on the overview and on the page of the cluster.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote, HeuristicsResult};
 use status::device_text;
 use status::live::LiveInfo;
@@ -8,12 +8,12 @@ use status::live::LiveInfo;
 use crate::ui::{self, State};
 
 /// Renders the section of the quorum device, or nothing if the cluster has none.
-pub(super) fn render(info: Option<&LiveInfo>) -> Markup {
+pub(super) fn render(info: Option<&LiveInfo>) -> Html {
     with_buttons(info, &html! {})
 }
 
 /// Like [`render`], with buttons beside the heading.
-pub(super) fn with_buttons(info: Option<&LiveInfo>, buttons: &Markup) -> Markup {
+pub(super) fn with_buttons(info: Option<&LiveInfo>, buttons: &Html) -> Html {
     let Some((info, device)) = info.and_then(|info| Some((info, info.membership.device.as_ref()?)))
     else {
         return html! {};

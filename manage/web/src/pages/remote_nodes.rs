@@ -1,7 +1,7 @@
 //! The remote nodes, guest nodes and bundle nodes of the overview and of a node's page.
 
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::NodeStatus;
 use status::remote_nodes::{RemoteKind, RemoteNode, RemoteState};
 
@@ -48,7 +48,7 @@ fn state(remote: &RemoteNode, node: &NodeStatus) -> (State, &'static str) {
 
 /// Renders the section of a large overview. Of many nodes, those that are simply online are only
 /// named, in one list for each cluster node that holds their connections.
-pub(super) fn render(cluster: &ClusterState, all: &[RemoteNode]) -> Markup {
+pub(super) fn render(cluster: &ClusterState, all: &[RemoteNode]) -> Html {
     let mut nodes: Vec<(&RemoteNode, (State, &str))> = all
         .iter()
         .filter_map(|remote| Some((remote, state(remote, cluster.snapshot.node(&remote.name)?))))
@@ -85,7 +85,7 @@ pub(super) fn render(cluster: &ClusterState, all: &[RemoteNode]) -> Markup {
 }
 
 /// Renders the cluster node that holds the connection, or the reason why there is none.
-pub(super) fn connection(node: &RemoteNode) -> Markup {
+pub(super) fn connection(node: &RemoteNode) -> Html {
     html! {
         @if let Some(router) = &node.router { "through " (ui::node_link(router)) }
         @else if let Some(failure) = &node.failure { (failure.describe()) }
@@ -95,12 +95,12 @@ pub(super) fn connection(node: &RemoteNode) -> Markup {
 }
 
 /// Renders the button that brings an offline node back, if a command can do so.
-pub(super) fn remedy_button(context: &Context, node: &RemoteNode) -> Markup {
+pub(super) fn remedy_button(context: &Context, node: &RemoteNode) -> Html {
     html! { @if let Some(remedy) = node.remedy() { (problems::remedy_button(context, &remedy)) } }
 }
 
 /// Renders the button that restarts the resource of a guest node, which is how a guest is fenced.
-pub(super) fn restart_button(context: &Context, node: &RemoteNode) -> Markup {
+pub(super) fn restart_button(context: &Context, node: &RemoteNode) -> Html {
     let (Some(resource), Some(host)) = (&node.resource, &node.host) else { return html! {} };
     let (label, node) = match node.kind {
         RemoteKind::Bundle => (format!("Restart {resource} on {host}"), Some(host.clone())),
@@ -114,7 +114,7 @@ pub(super) fn restart_button(context: &Context, node: &RemoteNode) -> Markup {
 }
 
 /// Renders the button that removes a remote or guest node. A bundle's nodes belong to the bundle.
-pub(super) fn remove_button(context: &Context, remote: &RemoteNode) -> Markup {
+pub(super) fn remove_button(context: &Context, remote: &RemoteNode) -> Html {
     let node = remote.name.clone();
     let action = match remote.kind {
         RemoteKind::Remote => action::RemoteRemove { node }.into(),

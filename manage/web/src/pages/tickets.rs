@@ -1,6 +1,6 @@
 //! The tickets on the overview of a cluster that is one of several sites.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::tickets::{Ticket, TicketState};
 
 use crate::context::Context;
@@ -10,7 +10,7 @@ use crate::ui::{self, State};
 const RESOURCES_MAX: usize = 5;
 
 /// Renders the section of tickets, or nothing if the cluster has none.
-pub(super) fn render(context: &Context, tickets: &[Ticket]) -> Markup {
+pub(super) fn render(context: &Context, tickets: &[Ticket]) -> Html {
     if tickets.is_empty() {
         return html! {};
     }
@@ -19,7 +19,7 @@ pub(super) fn render(context: &Context, tickets: &[Ticket]) -> Markup {
     ui::section("tickets", "Tickets", &html! {}, &ui::table(&headings, &rows))
 }
 
-fn row(context: &Context, ticket: &Ticket) -> Markup {
+fn row(context: &Context, ticket: &Ticket) -> Html {
     let (state, word) = match ticket.state {
         TicketState::Granted if ticket.standby => (State::Warning, "granted"),
         TicketState::Granted => (State::Well, "granted"),
@@ -46,7 +46,7 @@ fn row(context: &Context, ticket: &Ticket) -> Markup {
 }
 
 /// Renders the requests to booth that the state of a ticket allows, and the standby of this site.
-fn buttons(context: &Context, ticket: &Ticket) -> Markup {
+fn buttons(context: &Context, ticket: &Ticket) -> Html {
     let (id, instance) = (|| ticket.id.clone(), ticket.booth.clone());
     let holder = ticket.holder.as_ref();
     let request = match ticket.state {

@@ -2,7 +2,7 @@
 
 use cib::Element;
 use cib::secrets::Masking;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::Score;
 use model::secret::Scrubber;
 use pcs::rule::RuleView;
@@ -14,7 +14,7 @@ use crate::context::Context;
 pub(crate) fn table<'a>(
     context: &Context,
     constraints: impl IntoIterator<Item = &'a Element>,
-) -> Markup {
+) -> Html {
     rows(Some(context), constraints)
 }
 
@@ -22,7 +22,7 @@ pub(crate) fn table<'a>(
 pub(crate) fn rows<'a>(
     context: Option<&Context>,
     constraints: impl IntoIterator<Item = &'a Element>,
-) -> Markup {
+) -> Html {
     let rows = html! {
         @for constraint in constraints {
             @let id = constraint.id().unwrap_or_default();
@@ -36,7 +36,7 @@ pub(crate) fn rows<'a>(
     super::table(&["Constraint", "Id", ""], &rows)
 }
 
-pub(crate) fn delete_button(context: &Context, id: &str) -> Markup {
+pub(crate) fn delete_button(context: &Context, id: &str) -> Html {
     super::button(context, "Delete", &action::ConstraintDelete { id: id.into() }.into())
 }
 
@@ -46,7 +46,7 @@ pub(crate) fn score(element: &Element) -> Score {
 }
 
 /// Renders one constraint as a sentence, with links to its resources and its node.
-pub(crate) fn sentence(constraint: &Element) -> Markup {
+pub(crate) fn sentence(constraint: &Element) -> Html {
     let has_sets = constraint.child("resource_set").is_some();
     match constraint.name() {
         "rsc_location" => location(constraint),
@@ -94,17 +94,17 @@ fn by_score(score: Score, [always, prefers, avoids, never]: Verbs) -> &'static s
     }
 }
 
-fn note(text: &str) -> Markup {
+fn note(text: &str) -> Html {
     html! { " " span.secondary { "(" (text) ")" } }
 }
 
 /// Renders a finite score. The verb of the sentence already expresses an infinite one.
-fn weight(element: &Element) -> Markup {
+fn weight(element: &Element) -> Html {
     let score = score(element);
     html! { @if score != Score::INFINITY && !score.forbids() { (note(&format!("score {score}"))) } }
 }
 
-fn with_role(id: Option<&str>, role: Option<&str>) -> Markup {
+fn with_role(id: Option<&str>, role: Option<&str>) -> Html {
     let role = role.map(|role| pcs::role::role(role).0).filter(|role| role != "Started");
     html! {
         (resource_link(id.unwrap_or_default()))
@@ -113,7 +113,7 @@ fn with_role(id: Option<&str>, role: Option<&str>) -> Markup {
 }
 
 /// Renders the resources to which a location, colocation or ticket constraint applies.
-fn subject(constraint: &Element) -> Markup {
+fn subject(constraint: &Element) -> Html {
     let role = constraint.get("rsc-role").or(constraint.get("role"));
     let role = role.or_else(|| constraint.child("rule")?.get("role"));
     match (constraint.get("rsc"), constraint.get("rsc-pattern")) {
@@ -123,7 +123,7 @@ fn subject(constraint: &Element) -> Markup {
     }
 }
 
-fn location(constraint: &Element) -> Markup {
+fn location(constraint: &Element) -> Html {
     let rule_clause = |rule: &Element| {
         let mut view =
             RuleView::of(&Masking::without_metadata().document(rule, &Scrubber::default()));
@@ -147,7 +147,7 @@ fn location(constraint: &Element) -> Markup {
     }
 }
 
-fn order(constraint: &Element) -> Markup {
+fn order(constraint: &Element) -> Html {
     let first_action = constraint.get("first-action").unwrap_or("start");
     let link = |name| resource_link(constraint.get(name).unwrap_or_default());
     let then = match constraint.get("then-action").unwrap_or(first_action) {
@@ -165,7 +165,7 @@ fn order(constraint: &Element) -> Markup {
     html! { (link("then")) " " (then) " after " (link("first")) (first) (order_options(constraint)) }
 }
 
-fn order_options(constraint: &Element) -> Markup {
+fn order_options(constraint: &Element) -> Html {
     let is_optional =
         constraint.get("kind").map_or(score(constraint) == Score::ZERO, |kind| kind == "Optional");
     html! {
@@ -180,7 +180,7 @@ pub(crate) fn is_off(element: &Element, name: &str) -> bool {
     element.get(name).is_some_and(|value| !model::is_true(value))
 }
 
-fn sets(constraint: &Element, separator: &str) -> Markup {
+fn sets(constraint: &Element, separator: &str) -> Html {
     html! {
         @for (number, set) in constraint.children_named("resource_set").enumerate() {
             @if number > 0 { (separator) }

@@ -2,7 +2,7 @@
 
 use action::Action;
 use admin::status::ClusterStatus;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::incident::Incident;
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject};
 
@@ -16,26 +16,31 @@ const RESOURCES_MAX: usize = 8;
 const CONSEQUENCES_MAX: usize = 20;
 
 /// Renders `incidents`, which are those of `status`.
-pub(crate) fn list(context: &Context, status: &ClusterStatus, incidents: &[Incident]) -> Markup {
+pub(crate) fn list(context: &Context, status: &ClusterStatus, incidents: &[Incident]) -> Html {
     problems::boxes(&incidents.iter().map(|one| item(context, status, one)).collect::<Vec<_>>())
 }
 
-fn item(context: &Context, status: &ClusterStatus, incident: &Incident) -> Markup {
+fn item(context: &Context, status: &ClusterStatus, incident: &Incident) -> Html {
     let problem = |at: usize| &status.problems[at];
     let (cause, next_step) = (problem(incident.cause), incident.next_step.as_ref());
     let consequences: Vec<&Problem> = incident.consequences.iter().map(|at| problem(*at)).collect();
     let (listed, omitted) = consequences.split_at(consequences.len().min(CONSEQUENCES_MAX));
-    let alternatives = alternatives(context, status, incident);
-    let has_steps = !alternatives.0.is_empty();
+    let alternatives = super::non_empty(alternatives(context, status, incident));
+    let has_steps = alternatives.is_some();
     let summary = match (consequences.len(), has_steps) {
         (0, _) => "Other steps".to_owned(),
         (count, true) => format!("{} and other steps", super::count(count, "related problem")),
         (count, false) => super::count(count, "related problem"),
     };
     // A message that does not say since when the fault exists needs the time beside it.
-    let since = incident
-        .time
-        .filter(|_| matches!(cause.kind, ProblemKind::NoQuorum | ProblemKind::NoServerInUse));
+    let is_undated = matches!(
+        cause.kind,
+        ProblemKind::NoQuorum
+            | ProblemKind::NoServerInUse
+            | ProblemKind::ResourceStopped
+            | ProblemKind::StoppedUntilNodeReturns
+    );
+    let since = incident.time.filter(|_| is_undated);
     html! {
         li class={ "problem " (State::of_severity(incident.severity).class()) } {
             (problems::severity_label(incident.severity))
@@ -55,7 +60,7 @@ fn item(context: &Context, status: &ClusterStatus, incident: &Incident) -> Marku
                                 @if !omitted.is_empty() { li { (omitted.len()) " more" } }
                             }
                         }
-                        @if has_steps { div.remedy { (alternatives) } }
+                        @if let Some(steps) = &alternatives { div.remedy { (steps) } }
                     }
                 }
             }
@@ -68,7 +73,7 @@ fn item(context: &Context, status: &ClusterStatus, incident: &Incident) -> Marku
     }
 }
 
-fn resources(label: &str, ids: &[String]) -> Markup {
+fn resources(label: &str, ids: &[String]) -> Html {
     let (listed, omitted) = ids.split_at(ids.len().min(RESOURCES_MAX));
     html! {
         @if !listed.is_empty() {
@@ -81,7 +86,7 @@ fn resources(label: &str, ids: &[String]) -> Markup {
     }
 }
 
-fn consequence(context: &Context, problem: &Problem, next_step: Option<&Remedy>) -> Markup {
+fn consequence(context: &Context, problem: &Problem, next_step: Option<&Remedy>) -> Html {
     let remedy = problem.remedy.as_ref().filter(|remedy| Some(*remedy) != next_step);
     html! {
         li {
@@ -99,7 +104,7 @@ fn confirmed_node(remedy: &Remedy) -> Option<String> {
     Some(confirm.node)
 }
 
-fn step_button(context: &Context, remedy: &Remedy) -> Markup {
+fn step_button(context: &Context, remedy: &Remedy) -> Html {
     match confirmed_node(remedy) {
         Some(node) => absent::confirm_button(context, &node),
         None => problems::remedy_button(context, remedy),
@@ -112,7 +117,7 @@ fn is_about_quorum(problem: &Problem) -> bool {
 
 /// Renders the buttons that end an incident by force. They can cost data if the fault is not what
 /// it seems, so they are folded.
-fn alternatives(context: &Context, status: &ClusterStatus, incident: &Incident) -> Markup {
+fn alternatives(context: &Context, status: &ClusterStatus, incident: &Incident) -> Html {
     let members = incident.obstacle.iter().chain(&incident.consequences);
     let all: Vec<&Problem> =
         members.chain([&incident.cause]).map(|at| &status.problems[*at]).collect();

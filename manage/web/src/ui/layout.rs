@@ -1,7 +1,7 @@
 //! The frame around every page.
 
 use admin::status::ClusterStatus;
-use maud::{DOCTYPE, Markup, html};
+use maud::{DOCTYPE, Html, html};
 use status::clock;
 use status::problem::Severity;
 
@@ -12,7 +12,7 @@ use crate::draft::{self, Draft};
 use crate::reply::{Mode, Page, Section};
 
 /// Renders an HTML document with the style sheet and the script.
-pub(crate) fn document(title: &str, body: &Markup) -> Markup {
+pub(crate) fn document(title: &str, body: &Html) -> Html {
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -30,12 +30,12 @@ pub(crate) fn document(title: &str, body: &Markup) -> Markup {
     }
 }
 
-pub(crate) fn logo() -> Markup {
+pub(crate) fn logo() -> Html {
     html! { svg.logo viewBox="0 0 24 24" aria-hidden="true" { path d="M1 13h5l3-9 5 17 3-8h6" {} } }
 }
 
 /// Renders a page with its navigation.
-pub(crate) fn render(context: &mut Context, page: &Page) -> Markup {
+pub(crate) fn render(context: &mut Context, page: &Page) -> Html {
     let status = context.status().ok();
     let status = status.as_deref();
     let host = host_name(status);
@@ -84,7 +84,7 @@ pub(crate) fn host_name(status: Option<&ClusterStatus>) -> String {
     node.or_else(|| nix::unistd::gethostname().ok()?.into_string().ok()).unwrap_or_default()
 }
 
-fn navigation(current: Option<Section>) -> Markup {
+fn navigation(current: Option<Section>) -> Html {
     html! {
         nav aria-label="Main" {
             @for section in Section::ALL {
@@ -99,7 +99,7 @@ fn navigation(current: Option<Section>) -> Markup {
 }
 
 /// Renders the line with the vital signs of the cluster.
-fn summary(status: &ClusterStatus) -> Markup {
+fn summary(status: &ClusterStatus) -> Html {
     let summary = &status.state.snapshot.summary;
     // The containers of bundles count as resources, not as nodes.
     let mut replicas = status.state.remote_nodes();
@@ -111,7 +111,7 @@ fn summary(status: &ClusterStatus) -> Markup {
     let incidents = status.incidents();
     let problems = || incidents.iter().filter(|one| one.severity > Severity::Notice);
     let is_log_blocked = status.state.live.as_ref().is_some_and(|info| info.log.obstacle.is_some());
-    let zone = jiff::Timestamp::now().to_zoned(clock::zone().clone());
+    let zone = jiff::Timestamp::now().to_zoned_datetime(clock::zone().clone());
     html! {
         div.vitals { ul {
             @if let Some(worst) = problems().map(|one| one.severity).max() {
@@ -128,7 +128,7 @@ fn summary(status: &ClusterStatus) -> Markup {
 }
 
 /// Renders the reminder of edits that are collected but not applied.
-fn draft_notice(context: &Context) -> Markup {
+fn draft_notice(context: &Context) -> Html {
     let Draft(edits) = Draft::of(context);
     html! {
         @if !edits.is_empty() && context.request.target != draft::PATH {
@@ -141,7 +141,7 @@ fn draft_notice(context: &Context) -> Markup {
 }
 
 /// Renders the notice that the script reveals when this host stops responding.
-fn stale_notice(context: &Context, status: Option<&ClusterStatus>, host: &str) -> Markup {
+fn stale_notice(context: &Context, status: Option<&ClusterStatus>, host: &str) -> Html {
     let live = status.and_then(|one| one.state.live.as_ref());
     let others: Vec<_> = live
         .iter()

@@ -1,6 +1,6 @@
 //! Problems and their remedies.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::problem::{Problem, ProblemKind, Remedy, Severity};
 
 use super::State;
@@ -11,24 +11,21 @@ use crate::url;
 const UNFOLDED_MAX: usize = 6;
 
 /// Renders problems in the given order.
-pub(crate) fn list<'a>(
-    context: &Context,
-    problems: impl IntoIterator<Item = &'a Problem>,
-) -> Markup {
+pub(crate) fn list<'a>(context: &Context, problems: impl IntoIterator<Item = &'a Problem>) -> Html {
     boxes(&problems.into_iter().map(|one| item(context, one)).collect::<Vec<_>>())
 }
 
 /// Renders the boxes of problems or incidents as a list whose end is folded.
-pub(super) fn boxes(all: &[Markup]) -> Markup {
+pub(super) fn boxes(all: &[Html]) -> Html {
     let (first, rest) = all.split_at(all.len().min(UNFOLDED_MAX));
-    let items = |part: &[Markup]| html! { ul.problems { @for one in part { (one) } } };
+    let items = |part: &[Html]| html! { ul.problems { @for one in part { (one) } } };
     html! {
         @if !first.is_empty() { (items(first)) }
         @if !rest.is_empty() { details.more { summary { (rest.len()) " more" } (items(rest)) } }
     }
 }
 
-pub(super) fn severity_label(severity: Severity) -> Markup {
+pub(super) fn severity_label(severity: Severity) -> Html {
     State::of_severity(severity).label(match severity {
         Severity::Critical => "Critical",
         Severity::Warning => "Warning",
@@ -37,11 +34,7 @@ pub(super) fn severity_label(severity: Severity) -> Markup {
 }
 
 /// Renders the link to the page of a problem's subject, unless `remedy` has a button for that page.
-pub(super) fn details_link(
-    context: &Context,
-    problem: &Problem,
-    remedy: Option<&Remedy>,
-) -> Markup {
+pub(super) fn details_link(context: &Context, problem: &Problem, remedy: Option<&Remedy>) -> Html {
     let path = context.request.target.split('?').next().unwrap_or_default();
     let details = url::subject(&problem.subject).filter(|address| address != path);
     let remedy_page = remedy.and_then(page_of).map(|(_, address)| address);
@@ -49,7 +42,7 @@ pub(super) fn details_link(
     html! { @if let Some(address) = details { a href=(address) { "Details" } } }
 }
 
-fn item(context: &Context, problem: &Problem) -> Markup {
+fn item(context: &Context, problem: &Problem) -> Html {
     let state = State::of_severity(problem.severity);
     html! {
         li class={ "problem " (state.class()) } {
@@ -68,7 +61,7 @@ fn item(context: &Context, problem: &Problem) -> Markup {
 }
 
 /// Renders the button for a problem whose remedy needs input, so that it has no command.
-pub(super) fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
+pub(super) fn setup_button(context: &Context, kind: ProblemKind) -> Html {
     match kind {
         _ if context.write_denial().is_some() => html! {},
         ProblemKind::NoFenceDevice
@@ -86,7 +79,7 @@ pub(super) fn setup_button(context: &Context, kind: ProblemKind) -> Markup {
 }
 
 /// Renders the button that continues without the missing nodes, if that is possible.
-fn quorum_button(context: &Context, kind: ProblemKind) -> Option<Markup> {
+fn quorum_button(context: &Context, kind: ProblemKind) -> Option<Html> {
     let info = context.known_status()?.state.live.as_ref()?;
     // Without quorum both problems can be listed, and only one gets the button.
     let is_repeated = kind == ProblemKind::LogBlocked && !info.quorate;
@@ -95,7 +88,7 @@ fn quorum_button(context: &Context, kind: ProblemKind) -> Option<Markup> {
 }
 
 /// Renders a text in which backticks enclose commands.
-fn with_code(text: &str) -> Markup {
+fn with_code(text: &str) -> Html {
     html! {
         @for (at, part) in text.split('`').enumerate() {
             @if at % 2 == 1 { code { (part) } } @else { (part) }
@@ -104,12 +97,12 @@ fn with_code(text: &str) -> Markup {
 }
 
 /// Renders alternative remedies, each with its advice and its button.
-pub(crate) fn remedies(context: &Context, remedies: &[Remedy]) -> Markup {
+pub(crate) fn remedies(context: &Context, remedies: &[Remedy]) -> Html {
     html! { @for one in remedies { div.remedy { (remedy_button(context, one)) (advice(context, one)) } } }
 }
 
 /// Renders the advice of a remedy. It includes the command if this user has no button for it.
-pub(crate) fn advice(context: &Context, remedy: &Remedy) -> Markup {
+pub(crate) fn advice(context: &Context, remedy: &Remedy) -> Html {
     let needs_shell = !remedy.command.is_empty()
         && admin::action::of_remedy(remedy).is_none_or(|action| context.denial(&action).is_some())
         && page_of(remedy).is_none();
@@ -125,13 +118,13 @@ pub(crate) fn advice(context: &Context, remedy: &Remedy) -> Markup {
 }
 
 /// Renders the button of a remedy: the plan of its action, or the page that its command would show.
-pub(crate) fn remedy_button(context: &Context, remedy: &Remedy) -> Markup {
+pub(crate) fn remedy_button(context: &Context, remedy: &Remedy) -> Html {
     match (admin::action::of_remedy(remedy), page_of(remedy)) {
         (Some(action), _) => super::button(context, &action.title(), &action),
         (None, Some((label, address))) if address != context.request.target => {
             html! { a.button href=(address) { (label) } }
         }
-        (None, _) => Markup::default(),
+        (None, _) => Html::default(),
     }
 }
 

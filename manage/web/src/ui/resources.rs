@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::{ResourceKind, ResourceStatus, Status};
 
 use super::{State, node_link, resource_link};
@@ -93,7 +93,7 @@ fn collect<'a>(
 }
 
 /// Renders instances as a table with a filter. The most urgent ones come first.
-pub(crate) fn table(cib: &Element, instances: &[Instance<'_>], filter: &str) -> Markup {
+pub(crate) fn table(cib: &Element, instances: &[Instance<'_>], filter: &str) -> Html {
     let found = matching_addresses(cib, filter);
     let addresses = |one: &Instance<'_>| found.get(one.id()).map_or(&[][..], Vec::as_slice);
     let mut rows: Vec<&Instance<'_>> =

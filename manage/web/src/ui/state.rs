@@ -1,6 +1,6 @@
 //! The states that the page distinguishes by colour and shape.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::{NodeStatus, ResourceStatus};
 use status::live::LiveInfo;
 use status::problem::Severity;
@@ -32,7 +32,7 @@ impl State {
     }
 
     /// Renders the state's shape followed by a word, so that the colour is never the only sign.
-    pub(crate) fn label(self, word: &str) -> Markup {
+    pub(crate) fn label(self, word: &str) -> Html {
         html! { span class={ "state " (self.class()) } { (word) } }
     }
 

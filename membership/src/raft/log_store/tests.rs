@@ -1,7 +1,5 @@
 //! Tests of the on-disk log with torn writes, corruption, full disks and concurrent access.
 
-use std::os::unix::fs::FileExt as _;
-
 use super::*;
 use crate::raft::record::{Hard, LogEntry, Snapshot};
 

@@ -204,7 +204,7 @@ fn the_most_recent_watchdog_announcement_of_a_node_counts() {
         world.handle(Event::WatchdogReported { node: NodeId(2), watchdog });
         let is_of_this_life = life == 1;
         let recorded = world.records[&NodeId(2)].watchdog;
-        assert_eq!(recorded, Some(watchdog).filter(|_| is_of_this_life));
+        assert_eq!(recorded, is_of_this_life.then_some(watchdog));
     }
 }
 

@@ -85,9 +85,10 @@ pub(crate) enum DecodeError {
 }
 
 pub(crate) fn encode(header: Header, messages: &[Message]) -> String {
+    let mut bytes = Vec::new();
     // Encoding fails only for sequences of unknown length, which these types do not have.
-    let bytes = postcard::to_extend(&(VERSION, header, messages), Vec::new()).unwrap_or_default();
-    BASE64.encode(bytes)
+    let encoded = postcard::to_extend(&(VERSION, header, messages), &mut bytes);
+    encoded.map(|()| BASE64.encode(bytes)).unwrap_or_default()
 }
 
 pub(crate) fn decode(text: &str) -> Result<Packet, DecodeError> {

@@ -175,7 +175,7 @@ impl OwnExecutor {
         term: (Generation, Term),
     ) -> bool {
         let since = self.refused.filter(|(known, _)| *known == term).map_or(now, |(_, at)| at);
-        self.refused = Some((term, since)).filter(|_| now.since(since) < REFUSED_MS);
+        self.refused = (now.since(since) < REFUSED_MS).then_some((term, since));
         self.refused.is_none()
     }
 

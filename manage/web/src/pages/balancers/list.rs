@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use admin::director::{DirectorStatus, ServerState, ServerStatus};
 use director::core::{Forward, VirtualAddress};
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::live::LiveInfo;
 use status::time::Time;
 
@@ -40,7 +40,7 @@ fn section(
     director: &DirectorStatus,
     instance: Option<&Instance<'_>>,
     live: Option<&LiveInfo>,
-) -> Markup {
+) -> Html {
     let id = director.id.as_str();
     let group = instance.and_then(|one| one.group).unwrap_or(id);
     let more = html! {
@@ -73,7 +73,7 @@ pub(crate) fn brief(
     director: &DirectorStatus,
     instance: Option<&Instance<'_>>,
     live: Option<&LiveInfo>,
-) -> Markup {
+) -> Html {
     html! {
         (summary(director, instance))
         @if let Some(error) = &director.error {
@@ -86,7 +86,7 @@ pub(crate) fn brief(
 }
 
 /// Renders the line that tells where the load balancer runs and how many servers it uses.
-fn summary(director: &DirectorStatus, instance: Option<&Instance<'_>>) -> Markup {
+fn summary(director: &DirectorStatus, instance: Option<&Instance<'_>>) -> Html {
     let (state, word) = instance.map_or((State::Unknown, "unknown"), |one| (one.state, one.word));
     let number = |state| director.servers.iter().filter(|one| one.state == state).count();
     let (up, all) = (number(ServerState::Up), director.servers.len());
@@ -112,7 +112,7 @@ fn summary(director: &DirectorStatus, instance: Option<&Instance<'_>>) -> Markup
     }
 }
 
-fn servers(context: &Context, director: &DirectorStatus) -> Markup {
+fn servers(context: &Context, director: &DirectorStatus) -> Html {
     let total: u64 = director.servers.iter().filter_map(|one| one.connections).sum();
     let has_counts = director.servers.iter().any(|one| one.connections.is_some());
     let has_rates = director.servers.iter().any(|one| one.rates.is_some());
@@ -150,7 +150,7 @@ fn servers(context: &Context, director: &DirectorStatus) -> Markup {
     html! { div.servers { (ui::table(&headings, &rows)) } }
 }
 
-fn state_label(server: &ServerStatus) -> Markup {
+fn state_label(server: &ServerStatus) -> Html {
     match server.state {
         ServerState::Up => State::Well.label("up"),
         ServerState::Down if server.is_drained => State::Stopped.label("drained and down"),
@@ -164,7 +164,7 @@ fn state_label(server: &ServerStatus) -> Markup {
 }
 
 /// Renders a number of connections, with a bar for its share of `total`.
-fn share(count: u64, total: u64) -> Markup {
+fn share(count: u64, total: u64) -> Html {
     let percent = count.saturating_mul(100).checked_div(total).unwrap_or(0);
     html! {
         svg.share role="img" aria-label={ (percent) " % of all connections" } {
@@ -174,7 +174,7 @@ fn share(count: u64, total: u64) -> Markup {
     }
 }
 
-fn buttons(context: &Context, director: &str, status: &ServerStatus) -> Markup {
+fn buttons(context: &Context, director: &str, status: &ServerStatus) -> Html {
     let names = || (director.to_owned(), status.server.clone());
     let (label, toggle) = match (status.is_drained, names()) {
         (true, (director, server)) => ("Enable", action::ServerEnable { director, server }.into()),
@@ -189,7 +189,7 @@ fn buttons(context: &Context, director: &str, status: &ServerStatus) -> Markup {
 }
 
 /// Explains why the connections of a running load balancer are missing.
-fn traffic_note(context: &Context, director: &DirectorStatus, live: Option<&LiveInfo>) -> Markup {
+fn traffic_note(context: &Context, director: &DirectorStatus, live: Option<&LiveInfo>) -> Html {
     let has_counts = director.servers.iter().any(|one| one.connections.is_some());
     let is_missing = !has_counts && director.error.is_none();
     let Some(node) = director.node.as_ref().filter(|_| is_missing) else { return html! {} };
@@ -215,7 +215,7 @@ fn page_on(context: &Context, info: &LiveInfo, node: &str) -> Option<String> {
 
 /// Renders the commands that prepare the real servers for direct routing. They are unfolded if the
 /// load balancer `is_new`.
-pub(crate) fn direct_routing(director: &DirectorStatus, is_new: bool) -> Markup {
+pub(crate) fn direct_routing(director: &DirectorStatus, is_new: bool) -> Html {
     let ip = |address: &VirtualAddress| match address {
         VirtualAddress::Socket(socket) => Some(socket.ip()),
         VirtualAddress::Mark(_) => None,

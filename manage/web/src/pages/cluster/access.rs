@@ -1,7 +1,7 @@
 //! The access lists: roles, users and groups, with their forms.
 
 use action::AclPermission;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::acl::{AclView, RoleView, SubjectView};
 
 use super::frame::{self, ACCESS};
@@ -62,7 +62,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(context, ACCESS, &content).into())
 }
 
-fn roles(context: &Context, acls: &AclView) -> Markup {
+fn roles(context: &Context, acls: &AclView) -> Html {
     if acls.roles.is_empty() {
         return ui::empty(
             "There are no roles. Add a role first, and then give it to a user or a group.",
@@ -101,7 +101,7 @@ fn kind(is_group: bool) -> &'static str {
     if is_group { "group" } else { "user" }
 }
 
-fn subjects(context: &Context, acls: &AclView) -> Markup {
+fn subjects(context: &Context, acls: &AclView) -> Html {
     if acls.users.is_empty() && acls.groups.is_empty() {
         return html! { p.secondary { "No user or group has a role." } };
     }

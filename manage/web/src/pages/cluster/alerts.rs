@@ -1,6 +1,6 @@
 //! The alerts and their recipients, with their forms.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::alert::{Alert, Select};
 use status::problem::{Problem, Subject};
 
@@ -61,7 +61,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(context, ALERTS, &content).into())
 }
 
-fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Markup {
+fn card(context: &Context, alert: &Alert, failures: &[&Problem]) -> Html {
     let has_failed = failures.iter().any(|one| one.subject == Subject::Alert(alert.id.clone()));
     let add =
         ui::form_button(context, "Add a recipient", RECIPIENT_FORM.name, &[("alert", &alert.id)]);

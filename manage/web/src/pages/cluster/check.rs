@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use admin::doctor::{DoctorReport, DoctorRequest};
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::{NodeKind, NodeStatus};
 
 use super::frame;
@@ -52,7 +52,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(context, frame::CHECK, &content).mode(Mode::Static).into())
 }
 
-fn findings(context: &Context, report: &DoctorReport) -> Markup {
+fn findings(context: &Context, report: &DoctorReport) -> Html {
     let worst =
         report.problems.iter().map(|one| one.severity).max().filter(|_| !report.is_healthy());
     let state = worst.map_or(State::Well, State::of_severity);
@@ -65,7 +65,7 @@ fn findings(context: &Context, report: &DoctorReport) -> Markup {
     }
 }
 
-fn nodes(state: &ClusterState) -> Markup {
+fn nodes(state: &ClusterState) -> Html {
     let row = |node: &NodeStatus| {
         let (node_state, word) = State::of_node(node, state.live.as_ref());
         let member = state

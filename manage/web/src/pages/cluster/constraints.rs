@@ -1,7 +1,7 @@
 //! All constraints, and the tags with their form.
 
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::frame::{self, CONSTRAINTS};
 use crate::context::Context;
@@ -36,7 +36,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(context, CONSTRAINTS, &content).into())
 }
 
-fn constraints(context: &Context, cib: &Element) -> Markup {
+fn constraints(context: &Context, cib: &Element) -> Html {
     let all = || cib.at(&["configuration", "constraints"]).into_iter().flat_map(Element::children);
     if all().next().is_none() {
         let text = "There are no constraints. Add one to choose the node of a resource, or to make \
@@ -71,7 +71,7 @@ fn mentions(element: &Element, word: &str) -> bool {
         || element.children().any(|child| mentions(child, word))
 }
 
-fn tags(context: &Context, cib: &Element) -> Markup {
+fn tags(context: &Context, cib: &Element) -> Html {
     let tags = pcs::tag::tags(cib);
     if tags.is_empty() {
         return html! {

@@ -1,7 +1,7 @@
 //! The heading, the buttons and the tabs that all pages of the cluster share.
 
 use action::Action;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::context::Context;
 use crate::reply::{Page, Section};
@@ -24,7 +24,7 @@ const TABS: [(&str, &str); 6] = [
 ];
 
 /// Creates the live page of the tab at `path`.
-pub(super) fn page(context: &mut Context, path: &str, content: &Markup) -> Page {
+pub(super) fn page(context: &mut Context, path: &str, content: &Html) -> Page {
     let status = context.status().ok();
     let in_maintenance = status.as_ref().map(|one| one.state.snapshot.summary.maintenance);
     let name = status
@@ -51,7 +51,7 @@ pub(super) fn page(context: &mut Context, path: &str, content: &Markup) -> Page 
 }
 
 /// Renders the actions on all nodes. `in_maintenance` is `None` if this node is not running.
-fn buttons(context: &Context, name: Option<String>, in_maintenance: Option<bool>) -> Markup {
+fn buttons(context: &Context, name: Option<String>, in_maintenance: Option<bool>) -> Html {
     let button = |label: &str, action: Action| ui::button(context, label, &action);
     let start = button("Start all nodes", action::ClusterStart::of(Vec::new()).into());
     let maintenance = |is_on: bool| {

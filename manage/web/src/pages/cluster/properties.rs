@@ -2,7 +2,7 @@
 
 use action::Action;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::secret;
 use pcs::defaults::{Defaults, Kind};
 use pcs::metadata::{OptionClass, Parameter};
@@ -95,7 +95,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
 }
 
 /// Renders the values whose names pass `is_shown`, or returns `None` if there are none.
-fn table(sets: &[SetView], known: &[Parameter], is_shown: fn(&str) -> bool) -> Option<Markup> {
+fn table(sets: &[SetView], known: &[Parameter], is_shown: fn(&str) -> bool) -> Option<Html> {
     let row = |set: &SetView, pair: &PairView| {
         let parameter = known.iter().find(|one| one.name == pair.name);
         html! {
@@ -120,7 +120,7 @@ fn table(sets: &[SetView], known: &[Parameter], is_shown: fn(&str) -> bool) -> O
             @for pair in set.nvpairs.iter().filter(|pair| is_shown(&pair.name)) { (row(set, pair)) }
         }
     };
-    (!rows.0.is_empty()).then(|| ui::table(&["Name", "Value", "Default", "Meaning"], &rows))
+    ui::non_empty(rows).map(|rows| ui::table(&["Name", "Value", "Default", "Meaning"], &rows))
 }
 
 /// Builds the form for the first of `sets`, which is the set that changes go to.

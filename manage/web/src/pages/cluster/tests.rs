@@ -39,7 +39,7 @@ fn with_context<T>(target: &str, work: impl FnOnce(&mut Context) -> T) -> T {
 fn get(target: &str) -> String {
     match with_context(target, router::respond) {
         Reply::Page(page) => {
-            assert!(page.section.is_some(), "{target}: {}", page.content.0);
+            assert!(page.section.is_some(), "{target}: {:?}", page.content);
             page.content.into_string()
         }
         Reply::Raw { body, .. } => String::from_utf8(body).unwrap(),
@@ -69,7 +69,7 @@ fn get_without_n2(target: &str, is_unclean: bool, runs_cluster: Option<bool>) ->
         router::respond(context)
     });
     let Reply::Page(page) = reply else { unreachable!("{target}") };
-    assert!(page.section.is_some(), "{target}: {}", page.content.0);
+    assert!(page.section.is_some(), "{target}: {:?}", page.content);
     page.actions.into_string() + &page.content.into_string()
 }
 
@@ -212,7 +212,8 @@ fn a_refused_form_does_not_send_a_typed_secret_back() {
     ] {
         let reply = with_context(target, |context| {
             let Ok(Reply::Page(page)) = form.show(context) else { unreachable!("{target}") };
-            let state = page.content.0.split("name=\"_state\" value=\"").nth(1).unwrap();
+            let content = page.content.into_string();
+            let state = content.split("name=\"_state\" value=\"").nth(1).unwrap();
             context.form = Values::parse(format!("{body}{SECRET}").as_bytes());
             context.form.push("_state", state.split('"').next().unwrap());
             form.plan(context).unwrap()

@@ -2,7 +2,7 @@
 
 use admin::fencing::{FenceMethod, NodeCoverage};
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::problem::Severity;
 
 use crate::context::Context;
@@ -20,7 +20,7 @@ pub(super) fn state(coverage: &NodeCoverage) -> (State, &'static str) {
 }
 
 /// Renders the devices that would be tried first.
-pub(crate) fn method(coverage: &NodeCoverage) -> Markup {
+pub(crate) fn method(coverage: &NodeCoverage) -> Html {
     html! {
         @match &coverage.method {
             Some(FenceMethod::Devices(ids)) => (super::devices::links(ids)),
@@ -35,7 +35,7 @@ pub(super) fn render(
     cluster: &ClusterState,
     nodes: &[NodeCoverage],
     is_check: bool,
-) -> Markup {
+) -> Html {
     let lost = super::awaited_nodes(cluster);
     // Without a check, the note below the table explains every device that is not verified.
     let has_remark = |one: &NodeCoverage| {
@@ -84,7 +84,7 @@ pub(super) fn render(
     ui::section("coverage", "Nodes", &button, &content)
 }
 
-fn lost_buttons(context: &Context, node: &str) -> Markup {
+fn lost_buttons(context: &Context, node: &str) -> Html {
     let fence = action::NodeFence { node: node.to_owned(), off: false }.into();
     html! {
         div.remedy {

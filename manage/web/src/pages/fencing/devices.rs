@@ -2,7 +2,7 @@
 
 use admin::status::ClusterState;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::Interval;
 use status::time::Time;
 
@@ -20,11 +20,11 @@ pub(super) fn ids(cib: &Element) -> impl Iterator<Item = &str> {
         .filter_map(Element::id)
 }
 
-pub(super) fn links(ids: &[String]) -> Markup {
+pub(super) fn links(ids: &[String]) -> Html {
     html! { @for (at, id) in ids.iter().enumerate() { @if at > 0 { ", " } (ui::resource_link(id)) } }
 }
 
-pub(super) fn add_button(context: &Context) -> Markup {
+pub(super) fn add_button(context: &Context) -> Html {
     html! {
         @if let Some(denial) = context.write_denial() {
             button disabled title=(denial) { "Add a fence device…" }
@@ -38,7 +38,7 @@ pub(super) fn render(
     state: &ClusterState,
     cib: &Element,
     is_check: bool,
-) -> Markup {
+) -> Html {
     let ids: Vec<&str> = ids(cib).collect();
     let mut instances = resources::instances(&state.snapshot.status);
     instances.retain(|one| ids.contains(&one.id()));
@@ -79,7 +79,7 @@ fn monitor(
     state: &ClusterState,
     device: &Instance<'_>,
     asks_nodes: bool,
-) -> Markup {
+) -> Html {
     let failures = state.snapshot.status.failed_operations.iter();
     let failures = failures.filter(|one| model::base_id(&one.resource) == device.id());
     let failure = failures.max_by_key(|one| one.last_change);

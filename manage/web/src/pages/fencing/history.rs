@@ -1,7 +1,7 @@
 //! The table of past and pending fencings.
 
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::fencings::{Fencing, Outcome};
 use status::time::Time;
 
@@ -11,7 +11,7 @@ use crate::ui::{self, State};
 /// The number of fencings that are shown before the rest is folded.
 const UNFOLDED_MAX: usize = 10;
 
-pub(super) fn render(context: &Context, state: &ClusterState) -> Markup {
+pub(super) fn render(context: &Context, state: &ClusterState) -> Html {
     let mut all: Vec<&Fencing> = state.snapshot.fencings.iter().rev().collect();
     all.sort_by_key(|one| one.outcome != Outcome::Pending);
     let (first, rest) = all.split_at(all.len().min(UNFOLDED_MAX));
@@ -31,7 +31,7 @@ pub(super) fn render(context: &Context, state: &ClusterState) -> Markup {
     ui::section("fencings", "History", &clear, &content)
 }
 
-fn row(fencing: &Fencing) -> Markup {
+fn row(fencing: &Fencing) -> Html {
     let action = &fencing.action;
     let result = match fencing.outcome {
         Outcome::Pending => State::Changing.label(&format!("{action} pending")),

@@ -1,7 +1,7 @@
 //! The fencing levels, and the form that adds one.
 
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::stonith::level::Levels;
 
 use super::devices;
@@ -28,7 +28,7 @@ fn all(cib: &Element) -> Vec<(String, u64, Vec<String>)> {
     all
 }
 
-pub(super) fn render(context: &Context, cib: &Element) -> Markup {
+pub(super) fn render(context: &Context, cib: &Element) -> Html {
     let levels = all(cib);
     let rows = html! {
         @for (target, index, ids) in &levels {

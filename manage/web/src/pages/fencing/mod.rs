@@ -8,7 +8,7 @@ mod sbd;
 
 use admin::fencing::NodeCoverage;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::problem::{Problem, ProblemKind, Subject};
 
 use crate::context::Context;
@@ -60,7 +60,7 @@ fn awaited_nodes(state: &admin::status::ClusterState) -> Vec<&str> {
 }
 
 /// Renders the sentence that tells whether the cluster can recover from the loss of any node.
-fn headline(is_on: bool, lost: &[&str], nodes: &[NodeCoverage]) -> Markup {
+fn headline(is_on: bool, lost: &[&str], nodes: &[NodeCoverage]) -> Html {
     let number = |state: State| nodes.iter().filter(|one| coverage::state(one).0 == state).count();
     let (impossible, doubtful) = (number(State::Failed), number(State::Warning));
     let (state, verdict, detail) = match (is_on, impossible, doubtful) {
@@ -102,7 +102,7 @@ pub(super) fn switch_action(cib: &Element, is_on: bool) -> action::Action {
     action::ClusterProperties { properties }.into()
 }
 
-fn switch(context: &Context, cib: &Element, is_on: bool) -> Markup {
+fn switch(context: &Context, cib: &Element, is_on: bool) -> Html {
     let label = if is_on { "Switch fencing on" } else { "Switch fencing off" };
     ui::button(context, label, &switch_action(cib, is_on))
 }

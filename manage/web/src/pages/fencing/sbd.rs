@@ -2,7 +2,7 @@
 
 use admin::status::ClusterState;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::context::Context;
 use crate::failure::Result;
@@ -18,7 +18,7 @@ pub(super) fn render(
     state: &ClusterState,
     cib: &Element,
     is_check: bool,
-) -> Markup {
+) -> Html {
     let fencer = state.live.as_ref().and_then(|info| info.fencer.as_ref());
     let guarded = fencer.map_or(&[][..], |fencer| &fencer.self_fencing);
     let is_active = !guarded.is_empty()

@@ -1,7 +1,7 @@
 //! The pages that show who changed the configuration, and the difference that each change made.
 
 use admin::checkpoint::{Checkpoint, CheckpointChange};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::events::moment_url;
 use super::frame::{self, Tab};
@@ -28,7 +28,7 @@ pub(super) fn list(context: &mut Context) -> Result<Reply> {
     let all: Vec<&Checkpoint> = saved.all().collect();
     let is_listed = |change: &&CheckpointChange| !change.changes.is_empty();
     let pairs = all.windows(2).rev();
-    let rows: Vec<Markup> = pairs
+    let rows: Vec<Html> = pairs
         .filter_map(|pair| {
             Some(row(context, pair[0], pair[1], pair[1].change.as_ref().filter(is_listed)?))
         })
@@ -51,7 +51,7 @@ fn row(
     before: &Checkpoint,
     after: &Checkpoint,
     change: &CheckpointChange,
-) -> Markup {
+) -> Html {
     // The live configuration gets the next number when it is replaced, so a link names only the
     // older version.
     let number = before.number.unwrap_or_default().to_string();

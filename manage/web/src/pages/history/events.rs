@@ -1,7 +1,7 @@
 //! Tables of events.
 
 use admin::history::{Entry, HistoryError};
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::journal::JournalEvent;
 use model::journal::TicketEvent;
 use status::time::Time;
@@ -14,7 +14,7 @@ pub(super) const DENIED: &str =
     "Only hacluster may read the history, because access lists cannot filter it.";
 
 /// Renders the newest events that concern the given names, or all if `names` is empty.
-pub(crate) fn recent(context: &mut Context, names: &[&str], count: usize) -> Markup {
+pub(crate) fn recent(context: &mut Context, names: &[&str], count: usize) -> Html {
     let session = &mut context.session;
     let entries = if names.is_empty() {
         session.recent_history(count)
@@ -54,7 +54,7 @@ pub(super) fn side_url(time: Time, node: Option<&str>) -> String {
 
 /// Renders entries, newest first. `entries` must be sorted oldest first. The entries at the time
 /// `marked` are emphasized.
-pub(super) fn table(entries: &[Entry], marked: Option<Time>) -> Markup {
+pub(super) fn table(entries: &[Entry], marked: Option<Time>) -> Html {
     let rows = html! {
         @for entry in entries.iter().rev() {
             tr aria-current=[(marked == Some(entry.time)).then_some("time")] {
@@ -104,7 +104,7 @@ fn alarm(event: &JournalEvent) -> Option<(State, &'static str)> {
 }
 
 /// Renders all parts of a configuration change, if its description does not list them.
-fn omitted_changes(entry: &Entry) -> Markup {
+fn omitted_changes(entry: &Entry) -> Html {
     let Some(JournalEvent::Changed { changes, more, .. }) = &entry.event else { return html! {} };
     html! {
         @if *more > 0 || changes.iter().any(|change| !entry.text.contains(change)) {

@@ -1,6 +1,6 @@
 //! The parts that the pages of the history share.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::clock;
 use status::time::Time;
 
@@ -16,7 +16,7 @@ pub(super) enum Tab {
 }
 
 /// Creates a page with the tabs. It is static, because it reads all events or checkpoints.
-pub(super) fn page(current: Tab, content: &Markup) -> Page {
+pub(super) fn page(current: Tab, content: &Html) -> Page {
     let tabs = [
         (Tab::Events, "Events", "/history"),
         (Tab::Changes, "Configuration changes", "/history/changes"),

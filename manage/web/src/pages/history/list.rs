@@ -2,7 +2,7 @@
 
 use admin::history::{Entry, History, HistoryError, HistoryRequest};
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::time::Time;
 
 use super::events::{self, query_time};
@@ -127,11 +127,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(frame::page(Tab::Events, &content).into())
 }
 
-fn filter_form(
-    filter: &Filter,
-    state: Option<&ClusterState>,
-    instances: &[Instance<'_>],
-) -> Markup {
+fn filter_form(filter: &Filter, state: Option<&ClusterState>, instances: &[Instance<'_>]) -> Html {
     let nodes = state.iter().flat_map(|one| &one.snapshot.status.nodes).map(|node| &*node.name);
     let resources = instances.iter().flat_map(|one| one.group.into_iter().chain([one.id()]));
     let names: std::collections::BTreeSet<&str> = nodes.chain(resources).collect();
@@ -153,7 +149,7 @@ fn filter_form(
     }
 }
 
-fn event_list(filter: &Filter, History { entries, omitted }: &History) -> Markup {
+fn event_list(filter: &Filter, History { entries, omitted }: &History) -> Html {
     let is_filtered = !filter.names.is_empty() || filter.from.is_some() || filter.page > 0;
     let page = |number| filter.url(number, filter.is_full);
     html! {

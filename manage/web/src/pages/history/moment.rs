@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use admin::explain::{ExplainError, ExplainInput, ExplainReport, ExplainRequest, ResourceReport};
 use admin::history::{Cause, Entry, HistoryRequest};
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::base_id;
 use model::journal::JournalEvent;
 use status::clock;
@@ -159,7 +159,7 @@ fn decision(
     side: Option<&str>,
     causes: &BTreeMap<String, Cause>,
     warnings: &[String],
-) -> Markup {
+) -> Html {
     let Some(decision) = &report.decision else { return html! {} };
     let (mut listed, idle): (Vec<&ResourceReport>, Vec<_>) =
         report.resources.iter().partition(|one| !one.explanation.actions.is_empty());
@@ -214,7 +214,7 @@ fn decision(
 }
 
 /// Renders the side of a split cluster whose decision is shown, with links to the other sides.
-pub(crate) fn sides(report: &ExplainReport) -> Markup {
+pub(crate) fn sides(report: &ExplainReport) -> Html {
     let Some((own, others)) = report.sides.split_first() else { return html! {} };
     html! {
         p {
@@ -228,7 +228,7 @@ pub(crate) fn sides(report: &ExplainReport) -> Markup {
 }
 
 /// Renders the event that caused a resource's actions, and the scheduler's reasons for them.
-fn reasons(resource: &ResourceReport, cause: Option<&Cause>) -> Markup {
+fn reasons(resource: &ResourceReport, cause: Option<&Cause>) -> Html {
     let actions = &resource.explanation.actions;
     html! {
         @if let Some(cause) = cause.filter(|_| !actions.is_empty()) {
@@ -241,7 +241,7 @@ fn reasons(resource: &ResourceReport, cause: Option<&Cause>) -> Markup {
 }
 
 /// Renders the state from which the cluster decided.
-fn past_state(context: &Context, report: ExplainReport) -> Markup {
+fn past_state(context: &Context, report: ExplainReport) -> Html {
     let (Some(cib), Some(decision)) = (report.cib, report.decision) else { return html! {} };
     let (time, (_, options)) = (decision.time, clock::scheduler());
     let snapshot =

@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::clock;
 use status::time::Time;
 
@@ -98,7 +98,7 @@ impl Window {
                 _ => "%H:%M",
             };
             let time = jiff::Timestamp::from_second(second).unwrap_or_default();
-            let label = time.to_zoned(clock::zone().clone()).strftime(format).to_string();
+            let label = time.to_zoned_datetime(clock::zone().clone()).strftime(format).to_string();
             (self.position(Time::from_unix_secs(second)), label)
         };
         seconds.take_while(|second| *second <= to).map(tick).collect()
@@ -137,7 +137,7 @@ pub(super) fn render(
     window: Window,
     instances: &[Instance<'_>],
     names: &[String],
-) -> Markup {
+) -> Html {
     let (resources, omitted) = select_resources(lanes, window, instances, names);
     let is_shown = |(name, lane): &(&String, &Lane<Presence>)| {
         let is_notable = |(_, _, presence): (_, _, &Presence)| *presence != Presence::Online;
@@ -265,7 +265,7 @@ fn layout(window: Window, segments: Vec<Segment>) -> Vec<(i64, i64, Segment)> {
     placed
 }
 
-fn track(name: &str, window: Window, ticks: &[(i64, String)], segments: Vec<Segment>) -> Markup {
+fn track(name: &str, window: Window, ticks: &[(i64, String)], segments: Vec<Segment>) -> Html {
     let bar = |(x, width, segment): (i64, i64, Segment)| {
         let Segment { start, end, state, label } = segment;
         let local = |time: Time| clock::local(time.unix_ms());
@@ -294,7 +294,7 @@ fn track(name: &str, window: Window, ticks: &[(i64, String)], segments: Vec<Segm
     }
 }
 
-fn axis(ticks: &[(i64, String)]) -> Markup {
+fn axis(ticks: &[(i64, String)]) -> Html {
     html! {
         svg.axis aria-hidden="true" {
             @for (at, (x, label)) in ticks.iter().enumerate() {

@@ -2,7 +2,7 @@
 
 use action::Action;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::secret;
 use pcs::nvset::SetView;
 use pengine::status::NodeStatus;
@@ -53,7 +53,7 @@ fn configured(cib: &Element, node: &str, kind: &str) -> Options {
 }
 
 /// Renders the sections "Attributes" and "Utilization".
-pub(super) fn render(context: &mut Context, node: &NodeStatus) -> Markup {
+pub(super) fn render(context: &mut Context, node: &NodeStatus) -> Html {
     let cib = match context.session.configuration() {
         Ok(cib) => cib,
         Err(error) => {
@@ -93,7 +93,7 @@ pub(super) fn render(context: &mut Context, node: &NodeStatus) -> Markup {
     }
 }
 
-fn list(values: &Options) -> Markup {
+fn list(values: &Options) -> Html {
     html! {
         dl.facts { @for (name, value) in values { dt { (name) } dd { (secret::mask(name, value, false)) } } }
     }

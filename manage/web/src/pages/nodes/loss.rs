@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use admin::explain::ResourceReport;
 use admin::fencing::LossForecast;
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::problem::Severity;
 
 use crate::context::Context;
@@ -46,7 +46,7 @@ fn render(
     state: &ClusterState,
     node: &str,
     forecast: &LossForecast,
-) -> Result<Markup> {
+) -> Result<Html> {
     let LossForecast { votes, expected_votes, needed_votes, keeps_quorum, report } = forecast;
     let is_blocked = report.problems.iter().any(|one| one.severity == Severity::Critical);
     let affected = affected(state, node, &report.resources, is_blocked);
@@ -145,7 +145,7 @@ fn affected<'a>(
     all
 }
 
-fn label(effect: Effect, report: &ResourceReport, lost: &str) -> Markup {
+fn label(effect: Effect, report: &ResourceReport, lost: &str) -> Html {
     let explanation = &report.explanation;
     let target = explanation.target.as_deref().unwrap_or(lost);
     let stays = explanation.active_on.iter().any(|name| name == target);

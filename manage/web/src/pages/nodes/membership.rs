@@ -1,7 +1,7 @@
 //! The votes, the links and the time of membership of a node.
 
 use admin::status::ClusterState;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::group::{self, ContactState};
 use pengine::status::{NodeKind, NodeStatus};
 use status::remote_nodes::RemoteNode;
@@ -22,11 +22,7 @@ pub(super) fn since(state: &ClusterState, node: &NodeStatus) -> Option<Time> {
     (seconds > 1).then(|| Time::from_unix_secs(seconds))
 }
 
-pub(super) fn render(
-    state: &ClusterState,
-    node: &NodeStatus,
-    remote: Option<&RemoteNode>,
-) -> Markup {
+pub(super) fn render(state: &ClusterState, node: &NodeStatus, remote: Option<&RemoteNode>) -> Html {
     let member = state.live.as_ref().and_then(|info| {
         Some((info, info.membership.nodes.iter().find(|one| one.name == node.name)?))
     });
@@ -86,7 +82,7 @@ fn absence(node: &NodeStatus) -> State {
     if node.online || node.unclean { State::Failed } else { State::Stopped }
 }
 
-fn contact(member: &group::NodeStatus, node: &NodeStatus, local: &str) -> Markup {
+fn contact(member: &group::NodeStatus, node: &NodeStatus, local: &str) -> Html {
     let (state, word, detail) = match member.contact {
         ContactState::Local => return html! { "This node serves the page" },
         _ if member.unreadable => (State::Failed, "unreadable", format!("for {local}")),

@@ -6,7 +6,7 @@ mod membership;
 
 use action::Action;
 use admin::status::{ClusterState, ClusterStatus};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::{NodeKind, NodeStatus};
 use status::problem::Subject;
 use status::remote_nodes::RemoteNode;
@@ -65,7 +65,7 @@ fn find<'a>(status: &'a ClusterStatus, name: &str) -> Result<&'a NodeStatus> {
     })
 }
 
-fn subtitle(state: &ClusterState, node: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
+fn subtitle(state: &ClusterState, node: &NodeStatus, remote: Option<&RemoteNode>) -> Html {
     let (node_state, word) = remote_nodes::state_of_any(state, node, remote);
     // The time is that of the last join or departure, so it does not date a standby.
     let is_plain = !node.online || node_state == State::Well;
@@ -82,7 +82,7 @@ fn subtitle(state: &ClusterState, node: &NodeStatus, remote: Option<&RemoteNode>
     }
 }
 
-fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> Markup {
+fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> Html {
     let mut instances = resources::instances(&state.snapshot.status);
     instances.retain(|one| one.is_on(&node.name));
     if instances.len() > UNFILTERED_MAX {
@@ -117,7 +117,7 @@ fn resource_list(context: &Context, state: &ClusterState, node: &NodeStatus) -> 
 }
 
 /// Renders the likely next steps as buttons, and the other actions as a menu.
-fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Markup {
+fn buttons(context: &Context, status: &NodeStatus, remote: Option<&RemoteNode>) -> Html {
     let (node, nodes) = (|| status.name.clone(), || vec![status.name.clone()]);
     let button = |label: &str, action: Action| ui::button(context, label, &action);
     let (is_member, is_running) = (status.kind.is_cluster_node(), status.online || status.pending);

@@ -1,7 +1,7 @@
 //! The search over the installed agents, which is the first step of creating a resource.
 
 use client::agent_summary::short_description;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::agent::AgentName;
 use pcs::agent_view::{fence_agent_names, resource_agent_names};
 
@@ -112,7 +112,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(Page::new(section, title, content).into())
 }
 
-fn list(id: &str, heading: &str, entries: &[Entry], form: &str) -> Markup {
+fn list(id: &str, heading: &str, entries: &[Entry], form: &str) -> Html {
     let rows = html! {
         @for Entry { name, purpose, description, .. } in entries {
             @let full_name = name.to_string();

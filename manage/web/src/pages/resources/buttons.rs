@@ -1,7 +1,7 @@
 //! The buttons beside the name of a resource. Each is shown only in a state in which it has an effect.
 
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::resource::{is_clone, is_stonith, members};
 use status::effective::{effective, own};
 
@@ -9,7 +9,7 @@ use super::view::{View, is_promotable};
 use crate::context::Context;
 use crate::ui;
 
-pub(super) fn render(context: &Context, view: &View<'_>) -> Markup {
+pub(super) fn render(context: &Context, view: &View<'_>) -> Html {
     let resource = || view.id.to_owned();
     let button = |label: &str, action| ui::button(context, label, &action);
     let form =
@@ -84,7 +84,7 @@ fn setter<'a>(view: &View<'a>, name: &str, restricts: fn(&str) -> bool) -> Optio
 }
 
 /// Renders the buttons that put the resource into a group or clone, or take it out.
-fn structure(context: &Context, view: &View<'_>) -> Markup {
+fn structure(context: &Context, view: &View<'_>) -> Html {
     let form = |label, name| ui::form_button(context, label, name, &[("resource", view.id)]);
     let ungroup = |label, group: &str, resources| {
         ui::button(
@@ -110,7 +110,7 @@ fn structure(context: &Context, view: &View<'_>) -> Markup {
 }
 
 /// Renders the button that reorders a group of several members, on its page or on a member's.
-pub(super) fn order_button(context: &Context, view: &View<'_>) -> Markup {
+pub(super) fn order_button(context: &Context, view: &View<'_>) -> Html {
     let mut near = std::iter::once(view.element).chain(view.ancestors.first().copied());
     html! {
         @if near.any(|one| one.name() == "group" && members(one).count() > 1) {

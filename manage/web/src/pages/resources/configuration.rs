@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::constraint::RESOURCE_ATTRIBUTES;
 
 use super::view::View;
 use crate::ui;
 
 /// Renders the constraints that apply to the resource, to its members or to the resources around it.
-pub(super) fn constraints(view: &View<'_>) -> Markup {
+pub(super) fn constraints(view: &View<'_>) -> Html {
     let mut ids = view.own_ids();
     ids.extend(view.ancestors.iter().filter_map(|one| one.id()));
     ids.extend(pcs::resource::find(view.cib, view.id).and_then(|one| one.get("template")));
@@ -50,7 +50,7 @@ pub(super) fn constraints(view: &View<'_>) -> Markup {
 }
 
 /// Renders the parameters beside the meta attributes and the utilization.
-pub(super) fn render(view: &View<'_>) -> Markup {
+pub(super) fn render(view: &View<'_>) -> Html {
     let edit = |form| {
         view.buttons(|context| ui::form_button(context, "Edit", form, &[("resource", view.id)]))
     };
@@ -60,7 +60,7 @@ pub(super) fn render(view: &View<'_>) -> Markup {
     }
     let mut options = pairs(view.element, "meta_attributes", "");
     options.extend(pairs(view.element, "utilization", "uses "));
-    let edit_settings = if view.is_primitive() { edit("settings") } else { Markup::default() };
+    let edit_settings = if view.is_primitive() { edit("settings") } else { Html::default() };
     let parameters = facts(&settings, "The agent's defaults apply.");
     let options = facts(&options, "The cluster's defaults apply.");
     html! {
@@ -73,7 +73,7 @@ pub(super) fn render(view: &View<'_>) -> Markup {
     }
 }
 
-fn facts(pairs: &[(String, Markup)], if_empty: &str) -> Markup {
+fn facts(pairs: &[(String, Html)], if_empty: &str) -> Html {
     html! {
         @if pairs.is_empty() { p.secondary { (if_empty) } }
         @else { dl.facts { @for (name, value) in pairs { dt { (name) } dd { (value) } } } }
@@ -81,7 +81,7 @@ fn facts(pairs: &[(String, Markup)], if_empty: &str) -> Markup {
 }
 
 /// Returns the names and values of all sets of one kind, each with the rule of its set.
-fn pairs(resource: &Element, kind: &str, prefix: &str) -> Vec<(String, Markup)> {
+fn pairs(resource: &Element, kind: &str, prefix: &str) -> Vec<(String, Html)> {
     let mut found = Vec::new();
     for set in resource.children_named(kind) {
         let rule = set.child("rule").map(cib::rule_text::text);
@@ -97,7 +97,7 @@ fn pairs(resource: &Element, kind: &str, prefix: &str) -> Vec<(String, Markup)> 
 }
 
 /// Returns the options of a bundle's container, network and storage.
-fn bundle_settings(bundle: &Element) -> impl Iterator<Item = (String, Markup)> {
+fn bundle_settings(bundle: &Element) -> impl Iterator<Item = (String, Html)> {
     let is_setting = |part: &&Element| {
         matches!(part.name(), "docker" | "podman" | "rkt" | "network" | "storage")
     };

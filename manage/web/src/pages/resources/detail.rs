@@ -2,7 +2,7 @@
 
 use admin::explain::{ExplainInput, ExplainReport, ExplainRequest};
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use pcs::agent::AgentName;
 use pengine::status::Status;
 use status::time::Time;
@@ -158,7 +158,7 @@ fn section(view: &View<'_>) -> Section {
     if pcs::resource::is_stonith(view.element) { Section::Fencing } else { Section::Resources }
 }
 
-fn details(view: &View<'_>, state: &Status) -> Markup {
+fn details(view: &View<'_>, state: &Status) -> Html {
     html! {
         (diagram::render(view, state))
         (configuration::constraints(view))
@@ -167,7 +167,7 @@ fn details(view: &View<'_>, state: &Status) -> Markup {
     }
 }
 
-fn subtitle(view: &View<'_>, with_state: bool) -> Markup {
+fn subtitle(view: &View<'_>, with_state: bool) -> Html {
     let (state, word) = combined_state(&view.instances);
     let kind = match view.element.name() {
         "primitive" => AgentName::of(view.element).to_string(),
@@ -187,7 +187,7 @@ fn subtitle(view: &View<'_>, with_state: bool) -> Markup {
 }
 
 /// Renders the notice that the page does not show the present.
-fn banner(report: &ExplainReport) -> Markup {
+fn banner(report: &ExplainReport) -> Html {
     html! {
         p #hypothetical .notice.changing {
             @if let Some(simulated) = &report.simulated {
@@ -203,7 +203,7 @@ fn banner(report: &ExplainReport) -> Markup {
 }
 
 /// Renders the form that selects another time or a lost node.
-fn selectors(context: &Context, id: &str, cib: &Element) -> Markup {
+fn selectors(context: &Context, id: &str, cib: &Element) -> Html {
     let (at, lost) = (context.query.text("at"), context.query.text("node-down"));
     let at = parse_time(at).map_or_else(|| at.to_owned(), |time| clock::local(time.unix_ms()));
     html! {

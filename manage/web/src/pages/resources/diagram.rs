@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::status::Status;
 
 use super::relations::{Edge, Graph, RESOURCES_MAX, Relation};
@@ -19,11 +19,11 @@ const ROW_GAP: usize = 20;
 const NAME_MAX: usize = 20;
 
 /// Renders the section "Relations", or nothing if the resource has none.
-pub(super) fn render(view: &View<'_>, status: &Status) -> Markup {
+pub(super) fn render(view: &View<'_>, status: &Status) -> Html {
     let focus = view.own_ids();
     let graph = Graph::around(view.cib, &focus);
     if graph.edges.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     let instances = by_owner(&ui::resources::instances(status));
     let label = |id: &str| {
@@ -87,7 +87,7 @@ fn class(relation: Relation) -> &'static str {
 }
 
 /// Draws a relation between two boxes, each given by its column and its row.
-fn line(relation: Relation, from: (usize, usize), to: (usize, usize)) -> Markup {
+fn line(relation: Relation, from: (usize, usize), to: (usize, usize)) -> Html {
     let is_order = relation == Relation::Order;
     let (left, right) = (from.min(to), from.max(to));
     // An order and a colocation of the same two resources run side by side.
@@ -119,7 +119,7 @@ fn line(relation: Relation, from: (usize, usize), to: (usize, usize)) -> Markup 
     }
 }
 
-fn legend(edges: &[Edge<'_>]) -> Markup {
+fn legend(edges: &[Edge<'_>]) -> Html {
     let entries = [
         (Relation::Order, "first, then"),
         (Relation::Together, "on the same node"),
@@ -143,7 +143,7 @@ fn legend(edges: &[Edge<'_>]) -> Markup {
 }
 
 /// Renders the words after a resource's name, such as " runs with and comes after ip".
-fn clauses(id: &str, edges: &[Edge<'_>]) -> Markup {
+fn clauses(id: &str, edges: &[Edge<'_>]) -> Html {
     let own: Vec<&Edge<'_>> = edges.iter().filter(|edge| edge.to == id).collect();
     html! {
         @for (number, same_partner) in own.chunk_by(|a, b| a.from == b.from).enumerate() {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use admin::explain::FailureOutput;
 use cib::Element;
-use maud::{Markup, html};
+use maud::{Html, html};
 use model::secret::Scrubber;
 use model::{ExecStatus, Interval, OcfCode, Score};
 use pengine::status::{FailedOperation, Status};
@@ -16,7 +16,7 @@ use super::view::View;
 use crate::ui::{self, State};
 
 /// Renders the recorded failures on each node, or nothing if there are none.
-pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) -> Markup {
+pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) -> Html {
     // The stopped instances of a clone all report the same failures.
     let all = view.report.resources.iter().flat_map(|report| {
         let output = |node: &String| report.failure_outputs.iter().find(|one| one.node == *node);
@@ -27,7 +27,7 @@ pub(super) fn failures(view: &View<'_>, status: &Status, scrubber: &Scrubber) ->
     });
     let all: BTreeMap<_, _> = all.collect();
     if all.is_empty() {
-        return Markup::default();
+        return Html::default();
     }
     let row = |&(one, output): &(&NodeFailures, Option<&FailureOutput>)| {
         let on_node = status.failed_operations.iter().filter(|failed| failed.node == one.node);
@@ -94,9 +94,9 @@ pub(super) fn interval_ms(operation: &Element) -> u64 {
 }
 
 /// Renders the configured operations of a primitive, and those that have run with the defaults.
-pub(super) fn render(view: &View<'_>) -> Markup {
+pub(super) fn render(view: &View<'_>) -> Html {
     if !view.is_primitive() {
-        return Markup::default();
+        return Html::default();
     }
     let results = view.report.resources.iter().flat_map(|one| &one.operations);
     let mut all: BTreeMap<(&str, u64), Option<&Element>> =
@@ -134,7 +134,7 @@ pub(super) fn render(view: &View<'_>) -> Markup {
 }
 
 /// Renders one operation. Of several instances, the row shows the worst result and duration.
-fn row(view: &View<'_>, name: &str, interval: u64, element: Option<&Element>) -> Markup {
+fn row(view: &View<'_>, name: &str, interval: u64, element: Option<&Element>) -> Html {
     let reports = || view.report.resources.iter();
     let last = reports()
         .flat_map(|one| &one.operations)

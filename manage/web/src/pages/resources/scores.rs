@@ -1,7 +1,7 @@
 //! The scores of a resource on each node, with their reasons.
 
 use admin::explain::{ConstraintReport, ResourceReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 use pengine::explain::{Cause, Contribution, NodeScoreBreakdown};
 use status::explain_text::{action_line, cause_for, choice_reason, signed, why_unavailable};
 
@@ -12,8 +12,8 @@ use crate::ui::{self, State, constraints};
 const INSTANCES_MAX: usize = 32;
 
 /// Renders the section "Why there?".
-pub(super) fn render(view: &View<'_>, selectors: &Markup) -> Markup {
-    let Some(lead) = view.lead() else { return Markup::default() };
+pub(super) fn render(view: &View<'_>, selectors: &Html) -> Html {
+    let Some(lead) = view.lead() else { return Html::default() };
     let all = &view.report.resources;
     let is_placed = all.iter().any(|one| one.explanation.target.is_some());
     let is_promoted = |one: &&ResourceReport| one.explanation.next_role == "Promoted";
@@ -38,7 +38,7 @@ pub(super) fn render(view: &View<'_>, selectors: &Markup) -> Markup {
     ui::section("why", if is_placed { "Why there?" } else { "Why nowhere?" }, selectors, &content)
 }
 
-fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
+fn of_instance(view: &View<'_>, report: &ResourceReport) -> Html {
     let explanation = &report.explanation;
     let mut nodes: Vec<&NodeScoreBreakdown> = explanation.nodes.iter().collect();
     nodes.sort_by_key(|one| explanation.target.as_ref() != Some(&one.node));
@@ -62,7 +62,7 @@ fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
     }
 }
 
-fn node_row(view: &View<'_>, report: &ResourceReport, node: &NodeScoreBreakdown) -> Markup {
+fn node_row(view: &View<'_>, report: &ResourceReport, node: &NodeScoreBreakdown) -> Html {
     let is_chosen = report.explanation.target.as_ref() == Some(&node.node);
     let unavailable = why_unavailable(&node.unavailable);
     html! {
@@ -84,7 +84,7 @@ fn node_row(view: &View<'_>, report: &ResourceReport, node: &NodeScoreBreakdown)
     }
 }
 
-fn reasons(view: &View<'_>, report: &ResourceReport, contributions: &[Contribution]) -> Markup {
+fn reasons(view: &View<'_>, report: &ResourceReport, contributions: &[Contribution]) -> Html {
     let reason = |Contribution { cause, score }: &Contribution| {
         let id = match cause {
             Cause::Location { constraint, .. } | Cause::Colocation { constraint, .. } => {
@@ -107,7 +107,7 @@ fn reasons(view: &View<'_>, report: &ResourceReport, contributions: &[Contributi
     html! { @for one in contributions { (reason(one)) } }
 }
 
-fn author(constraint: &ConstraintReport) -> Markup {
+fn author(constraint: &ConstraintReport) -> Html {
     html! {
         @if let (Some(user), Some(time)) = (&constraint.user, constraint.change_time) {
             span.secondary { ", set by " (user) " at " (ui::time(time)) }
@@ -116,7 +116,7 @@ fn author(constraint: &ConstraintReport) -> Markup {
 }
 
 /// Renders a rule that gives no score at present, and so is missing from the table.
-fn inactive_rule(constraint: &ConstraintReport) -> Markup {
+fn inactive_rule(constraint: &ConstraintReport) -> Html {
     html! {
         @if let (Some(rule), Some(score)) = (&constraint.rule, &constraint.score) {
             p.secondary {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use admin::explain::{LastChange, ResourceReport};
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::clone_verdict::CloneSummary;
 use status::problem::{Problem, Remedy, Subject};
 use status::root_cause::RootCause;
@@ -12,7 +12,7 @@ use super::view::View;
 use crate::ui::{self, State, problems};
 
 /// Renders the verdict, followed by those of the cluster's problems that concern the resource.
-pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Markup {
+pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Html {
     let (report, own_ids) = (view.report, view.own_ids());
     let is_own = |problem: &&Problem| {
         matches!(&problem.subject, Subject::Resource(id) | Subject::FenceDevice(id)
@@ -45,7 +45,7 @@ pub(super) fn render(view: &View<'_>, all_problems: &[Problem]) -> Markup {
     }
 }
 
-fn remedies(view: &View<'_>, remedies: &[Remedy]) -> Markup {
+fn remedies(view: &View<'_>, remedies: &[Remedy]) -> Html {
     view.buttons(|context| problems::remedies(context, remedies))
 }
 
@@ -54,7 +54,7 @@ fn sentence(text: &str) -> String {
     format!("{}.", text.trim_end_matches('.'))
 }
 
-fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
+fn of_instance(view: &View<'_>, report: &ResourceReport) -> Html {
     html! {
         p.lead { (sentence(&report.verdict)) }
         @if let Some(change) = &report.last_change { (last_change(change)) }
@@ -71,7 +71,7 @@ fn of_instance(view: &View<'_>, report: &ResourceReport) -> Markup {
     }
 }
 
-fn last_change(change: &LastChange) -> Markup {
+fn last_change(change: &LastChange) -> Html {
     html! {
         p {
             "It was " (change.participle()) " " (ui::node_link(&change.node)) " at " (ui::time(change.time))
@@ -84,7 +84,7 @@ fn last_change(change: &LastChange) -> Markup {
     }
 }
 
-fn of_clone(view: &View<'_>, clone: &CloneSummary) -> Markup {
+fn of_clone(view: &View<'_>, clone: &CloneSummary) -> Html {
     let is_failing = |one: &&ResourceReport| {
         one.explanation.target.is_some()
             && matches!(one.cause, RootCause::Failure | RootCause::RestartLoop { .. })
@@ -113,11 +113,11 @@ fn of_clone(view: &View<'_>, clone: &CloneSummary) -> Markup {
 }
 
 /// Renders the members of a group, or the instances of a clone or bundle.
-pub(super) fn members(view: &View<'_>) -> Markup {
+pub(super) fn members(view: &View<'_>) -> Html {
     let heading = match view.multiplier() {
         Some(_) => "Instances",
         None if view.element.name() == "group" => "Members",
-        None => return Markup::default(),
+        None => return Html::default(),
     };
     let reports = view.report.resources.iter();
     let verdicts: BTreeMap<_, _> = reports

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use admin::explain::{ExplainReport, ResourceReport};
 use cib::Element;
-use maud::Markup;
+use maud::Html;
 use status::root_cause::RootCause;
 
 use crate::context::Context;
@@ -44,7 +44,7 @@ impl<'a> View<'a> {
     }
 
     /// Renders buttons, unless the page is read-only.
-    pub(super) fn buttons(&self, render: impl FnOnce(&Context) -> Markup) -> Markup {
+    pub(super) fn buttons(&self, render: impl FnOnce(&Context) -> Html) -> Html {
         self.context.map(render).unwrap_or_default()
     }
 

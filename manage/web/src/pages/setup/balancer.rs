@@ -7,7 +7,7 @@ use action::Action;
 use admin::action::Change;
 use admin::director::DirectorSurvey;
 use admin::hosts::node_names;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 
 use super::findings;
@@ -166,7 +166,7 @@ impl Draft {
         self.page(context, step, &content)
     }
 
-    fn machine_list(&self) -> Markup {
+    fn machine_list(&self) -> Html {
         html! {
             ul.machines aria-label="Machines" {
                 @for machine in &self.machines {
@@ -225,7 +225,7 @@ impl Draft {
         Ok(Reply::Task)
     }
 
-    fn page(mut self, context: &Context, step: Step, content: &Markup) -> Result<Reply> {
+    fn page(mut self, context: &Context, step: Step, content: &Html) -> Result<Reply> {
         self.step = step;
         let content = html! {
             div.guided {

@@ -1,7 +1,7 @@
 //! The results of the checks that precede the setup of a load balancer.
 
 use admin::director::DirectorSurvey;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::machines::Machine;
 use crate::ui::{self, State};
@@ -75,7 +75,7 @@ fn of_machine(machine: &Machine) -> Finding {
 }
 
 /// Renders the verdict and the table of findings. `can_apply` is `true` if the page offers "Apply".
-pub(super) fn render(findings: &[Finding], can_apply: bool) -> Markup {
+pub(super) fn render(findings: &[Finding], can_apply: bool) -> Html {
     let failed = findings.iter().filter(|one| one.state != State::Well).count();
     let rows = html! {
         @for one in findings {

@@ -9,7 +9,7 @@ use std::net::IpAddr;
 use action::ImportFile;
 use admin::action::Change;
 use admin::import::{FILES_MAX, ImportOutcome, ImportRequest, Remark, RemarkKind, Scope};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 
 use super::machines::{self, PASSWORD};
@@ -174,7 +174,7 @@ impl Draft {
         self.page(context, &content)
     }
 
-    fn file_list(&self) -> Markup {
+    fn file_list(&self) -> Html {
         let rows = html! {
             @for (index, file) in self.files.iter().enumerate() {
                 tr {
@@ -257,7 +257,7 @@ impl Draft {
         self.page(context, &content)
     }
 
-    fn page(&self, context: &Context, content: &Markup) -> Result<Reply> {
+    fn page(&self, context: &Context, content: &Html) -> Result<Reply> {
         let content = html! {
             div.guided {
                 (steps::row(&STEPS, usize::from(self.is_in_review)))
@@ -288,7 +288,7 @@ fn omit_repetitions(preview: &mut Result<Preview>, outcome: &ImportOutcome, has_
     }
 }
 
-fn headline(remarks: &[Remark], commands: usize) -> Markup {
+fn headline(remarks: &[Remark], commands: usize) -> Html {
     let has = |kind| remarks.iter().any(|remark| remark.kind == kind);
     let (state, verdict) = if has(RemarkKind::NotUnderstood) {
         (State::Failed, "Parts of the files were not understood")
@@ -303,7 +303,7 @@ fn headline(remarks: &[Remark], commands: usize) -> Markup {
 }
 
 /// Renders all remarks of one kind.
-fn remarks(all: &[Remark], kind: RemarkKind) -> Markup {
+fn remarks(all: &[Remark], kind: RemarkKind) -> Html {
     let remarks: Vec<&Remark> = all.iter().filter(|remark| remark.kind == kind).collect();
     html! {
         @if !remarks.is_empty() {

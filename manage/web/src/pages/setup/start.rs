@@ -1,6 +1,6 @@
 //! The first page of a host on which no cluster runs.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::start_failure::StartFailure;
 
 use super::steps::{BALANCER_PATH, IMPORT_PATH, SUPERUSER_ADVICE};
@@ -69,7 +69,7 @@ fn stopped(context: &Context, host: &str) -> Page {
 }
 
 /// Renders links from pairs of a node's name and the address of its page.
-fn other_nodes(nodes: &[(String, String)]) -> Markup {
+fn other_nodes(nodes: &[(String, String)]) -> Html {
     let list = html! {
         p.introduction { "The cluster may still run there. Each node has its own page." }
         ul.tiles { @for (name, link) in nodes { li { a href=(link) { (name) } } } }

@@ -1,6 +1,6 @@
 //! The parts that the guided setups share: the row of steps, and the form that carries the input.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Serialize;
 
 use crate::context::Context;
@@ -31,7 +31,7 @@ pub(super) fn require_superuser(context: &Context) -> Result<()> {
 }
 
 /// Renders the row of steps. `current` is an index into `names`.
-pub(super) fn row(names: &[&str], current: usize) -> Markup {
+pub(super) fn row(names: &[&str], current: usize) -> Html {
     html! {
         ol.wizard aria-label="Steps" {
             @for (index, name) in names.iter().enumerate() {
@@ -49,8 +49,8 @@ pub(super) fn form(
     context: &Context,
     path: &str,
     draft: &impl Serialize,
-    content: &Markup,
-) -> Result<Markup> {
+    content: &Html,
+) -> Result<Html> {
     Ok(html! {
         form method="post" action=(path) enctype="multipart/form-data" data-fetch {
             (ui::token(context))
@@ -62,17 +62,17 @@ pub(super) fn form(
 
 /// Renders a button that goes on to a step. It must come first, because the Enter key presses the
 /// first button of a form.
-pub(super) fn forward(label: &str, step: &str) -> Markup {
+pub(super) fn forward(label: &str, step: &str) -> Html {
     html! { button.primary name=(GO_FIELD) value=(step) { (label) } }
 }
 
 /// Renders a button that goes to a step even if required fields are empty.
-pub(super) fn aside(label: &str, step: &str) -> Markup {
+pub(super) fn aside(label: &str, step: &str) -> Html {
     html! { button name=(GO_FIELD) value=(step) formnovalidate { (label) } }
 }
 
 /// Renders fields with the values that were typed before, and with the errors of `failure`.
-pub(super) fn fields(mut groups: Vec<Group>, values: &Values, failure: Option<&Failure>) -> Markup {
+pub(super) fn fields(mut groups: Vec<Group>, values: &Values, failure: Option<&Failure>) -> Html {
     for field in groups.iter_mut().flat_map(|group| &mut group.fields) {
         if values.iter().any(|(name, _)| name == field.name) {
             field.values = vec![values.raw(&field.name).to_owned()];

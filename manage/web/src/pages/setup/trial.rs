@@ -2,7 +2,7 @@
 
 use admin::director::DirectorStatus;
 use director::core::Forward;
-use maud::{Markup, html};
+use maud::{Html, html};
 use status::problem::{ProblemKind, Subject};
 
 use super::steps::{self, BALANCER_STEPS, BALANCER_TITLE};
@@ -82,7 +82,7 @@ pub(super) fn show(context: &mut Context) -> Result<Reply> {
     Ok(Page::new(Section::Balancers, BALANCER_TITLE, content).into())
 }
 
-fn move_button(context: &Context, group: &str, node: &str) -> Markup {
+fn move_button(context: &Context, group: &str, node: &str) -> Html {
     let (resource, target) = (group.to_owned(), Some(node.to_owned()));
     let action = action::ResourceMove {
         resource,
@@ -95,7 +95,7 @@ fn move_button(context: &Context, group: &str, node: &str) -> Markup {
     ui::button(context, &format!("Move to {node}"), &action)
 }
 
-fn device_advice(context: &Context) -> Markup {
+fn device_advice(context: &Context) -> Html {
     let properties = [("stonith-enabled".to_owned(), "false".to_owned())].into();
     html! {
         p.introduction { "The cluster starts nothing until it can switch a lost machine off." }
@@ -107,7 +107,7 @@ fn device_advice(context: &Context) -> Markup {
 }
 
 /// Renders the advice on how to send traffic through the load balancer.
-fn requests(director: &DirectorStatus) -> Markup {
+fn requests(director: &DirectorStatus) -> Html {
     let Some(address) = director.addresses.first().map(ToString::to_string) else {
         return html! {};
     };

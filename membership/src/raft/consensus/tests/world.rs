@@ -302,8 +302,7 @@ impl World {
                     self.note(|| format!("{id} applies {write}"));
                 }
                 Effect::Restore { data, index: at } => {
-                    let chunks = data.chunks_exact(8);
-                    let writes = chunks.map(|c| u64::from_be_bytes(c.try_into().expect("eight")));
+                    let writes = data.as_chunks().0.iter().copied().map(u64::from_be_bytes);
                     self.nodes[index].state = writes.collect();
                     self.note(|| format!("{id} restores {at}"));
                 }

@@ -205,9 +205,9 @@ impl Run {
 
     fn check_exclusion(&self) {
         for (holder, held) in &self.held {
-            for byte in 0..BYTES {
+            for (byte, own) in held.lower.iter().enumerate() {
                 let other = self.others(*holder, byte, |other| other.lower);
-                assert!(!held.lower[byte].conflicts(other), "conflicting locks: {:?}", self.held);
+                assert!(!own.conflicts(other), "conflicting locks: {:?}", self.held);
             }
         }
     }
