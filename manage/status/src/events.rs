@@ -113,6 +113,8 @@ impl Event {
 
     /// If this event is a membership change, returns the node's name, the time, and the departure
     /// details (`None` for a join).
+    ///
+    /// A node that is cut off joins a partition of its own. That does not end its absence.
     pub fn membership_change(&self) -> Option<(String, WallTime, Option<Departure>)> {
         let is = |kind: &str| self.line.contains(kind);
         let (joined, lost) = (is(r#""kind":"joined""#), is(r#""kind":"lost""#));
@@ -120,6 +122,12 @@ impl Event {
             return None;
         }
         let value: Value = serde_json::from_str(&self.line).ok()?;
+        let observer = &value["observer"];
+        let is_alone =
+            observer["members"].as_array().is_some_and(|all| all == &[value["node"].clone()]);
+        if joined && is_alone && observer["quorate"] == false {
+            return None;
+        }
         let time = WallTime(value.get("time")?.as_i64()?);
         let orderly = value.get("orderly").and_then(Value::as_bool).unwrap_or(false);
         let away = lost.then(|| Departure { since: time.secs(), orderly });
@@ -180,6 +188,8 @@ mod tests {
             (r#""kind":"lost","orderly":false"#, Some(away(false))),
             (r#""kind":"lost","orderly":true"#, Some(away(true))),
             (r#""kind":"joined","adopted":0"#, Some(None)),
+            (r#""kind":"joined","observer":{"members":["n3"],"quorate":true}"#, Some(None)),
+            (r#""kind":"joined","observer":{"members":["n3"],"quorate":false}"#, None),
             (r#""kind":"silent""#, None),
         ] {
             let expected = expected.map(|away| ("n3".to_owned(), WallTime(5_000), away));

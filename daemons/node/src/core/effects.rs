@@ -587,7 +587,7 @@ impl NodeCore {
         };
         self.notify_controller(now, event);
         if duty != Duty::Member {
-            self.record_departures(out);
+            self.record_departures(now, out);
         }
         if duty == Duty::Coordinator && !self.view.quorate {
             self.record_unlogged_fencings(now, out);

@@ -7,7 +7,7 @@ use crmd::core::entry::RecordState;
 use crmd::core::interface::Duty;
 use model::journal::{JournalEntry, JournalEvent};
 use model::real_server::{self, Server};
-use model::{NodeId, NodeName};
+use model::{NodeId, NodeName, WallTime};
 use status::change_records::{ChangeRecord, Revision};
 use status::events::{Departure, Event, Observer};
 
@@ -91,7 +91,12 @@ impl NodeCore {
 
     /// Records an event in the local journal and sends it to the other members.
     pub(super) fn record_event(&mut self, entry: JournalEntry, out: &mut Vec<Output>) {
-        let event = self.journal.note(self.settings.me, self.observer().as_ref(), &entry);
+        self.record_event_at(entry.time, entry, out);
+    }
+
+    /// Like [`Self::record_event`], for an event that may have happened before `now`.
+    fn record_event_at(&mut self, now: WallTime, entry: JournalEntry, out: &mut Vec<Output>) {
+        let event = self.journal.note(self.settings.me, self.observer().as_ref(), &entry, now);
         for node in self.others() {
             if self.journal.is_up_to_date(node) {
                 let message = JournalMessage::Events(vec![event.clone()]);
@@ -128,7 +133,7 @@ impl NodeCore {
 
     /// Records the node departures that are missing from the journal when this node becomes DC or
     /// stands in for one. Typically this is the loss of the previous DC.
-    pub(super) fn record_departures(&mut self, out: &mut Vec<Output>) {
+    pub(super) fn record_departures(&mut self, now: Now, out: &mut Vec<Output>) {
         for (node, time) in self.journal.departures() {
             let name = self.name_of(node);
             if self.journal.has_loss(&name, time) {
@@ -137,7 +142,7 @@ impl NodeCore {
             let record = self.store.records().get(&node);
             let orderly = record.is_some_and(|record| record.state == RecordState::Clean);
             let what = JournalEvent::Lost { node: name.as_str().into(), orderly, reason: None };
-            self.record_event(JournalEntry { time, what }, out);
+            self.record_event_at(now.wall, JournalEntry { time, what }, out);
         }
     }
 

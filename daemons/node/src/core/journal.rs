@@ -119,12 +119,13 @@ impl Journal {
     }
 
     /// Records an event of this node. Event numbers are based on the clock, so a node that has lost
-    /// its files does not reuse numbers.
+    /// its files does not reuse numbers. They follow `now`, because the entry may have an earlier time.
     pub(super) fn note(
         &mut self,
         me: NodeId,
         observer: Option<&Observer>,
         entry: &JournalEntry,
+        now: WallTime,
     ) -> Event {
         #[derive(Serialize)]
         struct Fields<'a> {
@@ -135,7 +136,7 @@ impl Journal {
             caused_by: Option<Vec<u64>>,
         }
         let last = self.seen.get(&me).copied().unwrap_or(0);
-        let number = u64::try_from(entry.time.0).unwrap_or(0).max(last + 1);
+        let number = u64::try_from(now.0).unwrap_or(0).max(last + 1);
         let caused_by = self.linker.link(number, &entry.what).filter(|all| all.len() <= CAUSES_MAX);
         let fields = Fields { what: &entry.what, observer, caused_by };
         let event = Event::new(me, number, entry.time, &fields, entry.what.to_string());
@@ -285,7 +286,9 @@ mod tests {
         let mut journal = Journal::default();
         let mut at = |time| {
             let what = JournalEvent::Aborted { plan: 1, reason: "x".into() };
-            journal.note(NodeId(1), None, &JournalEntry { time: WallTime(time), what }).number
+            journal
+                .note(NodeId(1), None, &JournalEntry { time: WallTime(1), what }, WallTime(time))
+                .number
         };
         assert_eq!([at(100), at(50), at(200)], [100, 101, 200]);
     }
