@@ -10,6 +10,7 @@ mod edit;
 mod effects;
 mod error;
 mod errors;
+mod expectation;
 mod failures;
 mod hosts;
 mod lookup;
@@ -35,7 +36,7 @@ use serde::{Deserialize, Serialize};
 
 pub use assume::Assumption;
 pub use error::{ActionError, FieldError};
-pub(crate) use outcome::{Expectation, OwnChanges};
+pub(crate) use expectation::{Expectation, OwnChanges};
 pub use perform::{Done, Modifiers};
 pub use quorum::of_missing_nodes;
 pub use remedies::of_remedy;

@@ -6,7 +6,7 @@ use client::live::LiveError;
 use status::live::{LiveInfo, Wait};
 use status::problem::ProblemKind;
 
-use super::outcome::Expectation;
+use super::expectation::Expectation;
 use crate::progress::PendingActions;
 use crate::wait::time_to_retry;
 use crate::{Error, Progress, Result, Session};

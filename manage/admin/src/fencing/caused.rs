@@ -5,6 +5,7 @@ use client::cib_source::Cluster;
 use pengine::PlannedAction;
 use pengine::status::{NodeStatus, Status};
 
+use super::removed::is_removed;
 use crate::progress::ConfigWarning;
 use crate::replicas::{add_mark, mark_reconnecting};
 use crate::{Progress, Session};
@@ -102,20 +103,6 @@ fn expected_fencings(mut cib: Element) -> Vec<PlannedAction> {
         }
     }
     plan(&cib).0.into_iter().filter(|action| !is_removed(&cib, &action.subject)).collect()
-}
-
-/// Returns `true` for a remote node that is no longer configured, and whose connection has not
-/// failed. The DC does not fence it.
-pub(crate) fn is_removed(cib: &Element, name: &str) -> bool {
-    let states = || cib.child("status").into_iter().flat_map(Element::children);
-    let is_own = |state: &Element| {
-        state.get("uname") == Some(name) && state.get("remote_node") == Some("true")
-    };
-    let has_failed = || {
-        let failed = status::facts::seen(cib).status.failed_operations;
-        failed.iter().any(|one| one.resource == name || one.node == name)
-    };
-    states().any(is_own) && !pengine::remote_nodes(cib).contains_key(name) && !has_failed()
 }
 
 /// Returns `true` for a guest of which no result shows that it is down or has lost its connection.

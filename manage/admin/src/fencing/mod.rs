@@ -5,9 +5,10 @@
 //! an impossible fencing.
 
 mod ambiguous;
-pub(crate) mod caused;
+mod caused;
 mod coverage;
 mod facts;
+mod removed;
 mod requests;
 
 use cib::Element;
@@ -20,6 +21,7 @@ use status::problem::Problem;
 pub use ambiguous::is_board_agent;
 pub use coverage::{FenceMethod, LossForecast, NodeCoverage};
 pub(crate) use facts::gather_facts;
+pub(crate) use removed::is_removed;
 pub use status::fence_forecast::AmbiguousDevice;
 
 use crate::votes::{Votes, tie_breaker};

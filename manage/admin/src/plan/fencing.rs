@@ -15,8 +15,7 @@ use status::text;
 use stonithd::core::Method;
 use stonithd::core::device::configured_coverage;
 
-use crate::fencing::caused::is_removed;
-use crate::fencing::gather_facts;
+use crate::fencing::{gather_facts, is_removed};
 use crate::{Error, Host, Result};
 
 /// The source from which a dry run gets its information about fence devices.
