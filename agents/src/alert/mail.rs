@@ -102,9 +102,10 @@ impl LocalHost {
     /// Converts an address to a mailbox. If the address has no domain, this host's name is used.
     fn mailbox(&self, address: MailAddress) -> Result<Mailbox, String> {
         let (user, domain) = (&address.user, address.domain.as_ref().unwrap_or(&self.full_name));
-        let complete = Address::new(user, domain)
+        // lettre refuses the `_` that some host names have, so it checks the domain without it.
+        Address::new(user, domain.replace('_', "-"))
             .map_err(|error| format!("'{user}@{domain}' is not a mail address: {error}"))?;
-        Ok(Mailbox::new(address.name, complete))
+        Ok(Mailbox::new(address.name.clone(), Address::new_dangerous(user, domain)))
     }
 }
 
@@ -155,6 +156,9 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
     let addresses = to.iter().map(|mailbox| mailbox.email.clone()).collect();
     let envelope =
         Envelope::new(Some(from.email.clone()), addresses).map_err(|error| error.to_string())?;
+    // lettre parses the From header again.
+    let (user, domain) = (from.email.user(), from.email.domain().replace('_', "-"));
+    let from = Mailbox::new(from.name.clone(), Address::new_dangerous(user, domain));
     let message = Message::builder()
         .from(from)
         .message_id(Some(id))
@@ -275,6 +279,14 @@ mod tests {
         let hosts = "# 10.0.0.9 ser1.old\n10.0.0.10 ser10.lab ser10\n10.0.0.1 ser1.lab ser1\n";
         assert_eq!(LocalHost::new("ser1".to_owned(), hosts).full_name, "ser1.lab");
         assert_eq!(LocalHost::new("ser2".to_owned(), hosts).full_name, "ser2");
+    }
+
+    #[test]
+    fn a_host_name_may_have_an_underscore() {
+        let alert = failed_monitor(&[("CRM_alert_recipient", "root, ops@my_site.lan")]);
+        let mail = message(&alert, &LocalHost::new("db_1".to_owned(), "")).unwrap();
+        let recipients = Vec::from_iter(mail.envelope().to().iter().map(Address::to_string));
+        assert_eq!(recipients, ["root@db_1", "ops@my_site.lan"]);
     }
 
     #[test]

@@ -351,9 +351,9 @@ where
         .extend_pairs(fields.iter().map(|(name, value)| (*name, value.as_str())))
         .finish();
     let message = hyper::Request::post(format!("/remote/{}", request.name()))
-        .header(HOST, host)
+        .header(HOST, host.as_bytes())
         .header(CONTENT_TYPE, "application/x-www-form-urlencoded")
-        .header(COOKIE, format!("{TOKEN_COOKIE}={token}"))
+        .header(COOKIE, format!("{TOKEN_COOKIE}={token}").into_bytes())
         .body(Full::new(Bytes::from(body)))
         .map_err(|error| PcsdError::Unreachable(error.to_string()))?;
     let response = sender.send_request(message).await.map_err(connection_error)?;

@@ -33,6 +33,9 @@ macro_rules! tasks {
     ($($task:path),+ $(,)?) => { &[$((stringify!($task), $task)),+] };
 }
 
+/// The agent `Filesystem` refuses to work without this program.
+const MODPROBE: Need = Need::File("/usr/sbin/modprobe", "kmod");
+
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("in_a_browser_a_balanced_pair_is_set_up_and_operated", || {
         let tasks: &[Task] =
@@ -60,7 +63,7 @@ pub(crate) const TESTS: &[Scenario] = &[
         ];
         World::with_hosts(3, 2, |world| perform(world, tasks))
     })
-    .needs(&[CHROMIUM, CHROMEDRIVER, NFTABLES, AXE, QNETD, RESOURCE_AGENTS]),
+    .needs(&[CHROMIUM, CHROMEDRIVER, NFTABLES, AXE, QNETD, RESOURCE_AGENTS, MODPROBE]),
     scenario("in_a_browser_a_ticket_is_granted_and_revoked", || {
         World::with_hosts(fixture::HOSTS, 1, |world| {
             fixture::set_up(world)?;

@@ -97,8 +97,9 @@ pub(crate) fn redirect_to_https(request: &Request) -> Response {
     let host = host.and_then(|host| Authority::try_from(host.as_bytes()).ok());
     let target = request.uri().path_and_query().map_or("/", |target| target.as_str());
     if let Some(host) = host.filter(|_| matches!(*request.method(), Method::GET | Method::HEAD))
-        && let Ok(location) =
-            HeaderValue::try_from(format!("https://{host}{}", web::login::local_path(target)))
+        && let Ok(location) = HeaderValue::try_from(
+            format!("https://{host}{}", web::login::local_path(target)).into_bytes(),
+        )
     {
         *response.status_mut() = StatusCode::TEMPORARY_REDIRECT;
         response.headers_mut().insert(header::LOCATION, location);

@@ -54,8 +54,9 @@ impl Server {
 fn request(line: &str, headers: &[(&str, &str)], body: &str) -> Request {
     let (method, target) = line.split_once(' ').unwrap();
     let request = Request::builder().method(method).uri(target).header("host", "n1:2224");
-    let request =
-        headers.iter().fold(request, |request, (name, value)| request.header(*name, *value));
+    let request = headers
+        .iter()
+        .fold(request, |request, (name, value)| request.header(*name, value.as_bytes()));
     request.body(Body::from(body.to_owned())).unwrap()
 }
 

@@ -70,7 +70,7 @@ impl IntoResponse for Output {
         *response.status_mut() = self.status;
         for (name, value) in self.headers {
             let name = ALLOWED_HEADERS.into_iter().find(|known| known.eq_ignore_ascii_case(&name));
-            if let (Some(name), Ok(value)) = (name, HeaderValue::try_from(value)) {
+            if let (Some(name), Ok(value)) = (name, HeaderValue::from_bytes(value.as_bytes())) {
                 response.headers_mut().insert(HeaderName::from_static(name), value);
             }
         }
