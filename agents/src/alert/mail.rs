@@ -156,18 +156,19 @@ fn message(alert: &Alert, local: &LocalHost) -> Result<Message, String> {
     let addresses = to.iter().map(|mailbox| mailbox.email.clone()).collect();
     let envelope =
         Envelope::new(Some(from.email.clone()), addresses).map_err(|error| error.to_string())?;
-    // lettre parses the From header again.
-    let (user, domain) = (from.email.user(), from.email.domain().replace('_', "-"));
-    let from = Mailbox::new(from.name.clone(), Address::new_dangerous(user, domain));
+    // The builder refuses a sender with `_` in its domain, so the real one is set afterwards.
+    let placeholder = Mailbox::new(None, Address::new_dangerous("cluster", "localhost"));
     let message = Message::builder()
-        .from(from)
+        .from(placeholder)
         .message_id(Some(id))
         .header(To::from(to))
         .envelope(envelope)
         .subject(format!("Cluster: {}", alert.summary()))
         .header(ContentType::TEXT_PLAIN)
         .body(text);
-    message.map_err(|error| format!("the mail cannot be written: {error}"))
+    let mut message = message.map_err(|error| format!("the mail cannot be written: {error}"))?;
+    message.headers_mut().set(lettre::message::header::From::from(Mailboxes::from(from)));
+    Ok(message)
 }
 
 #[cfg(test)]
@@ -287,6 +288,7 @@ mod tests {
         let mail = message(&alert, &LocalHost::new("db_1".to_owned(), "")).unwrap();
         let recipients = Vec::from_iter(mail.envelope().to().iter().map(Address::to_string));
         assert_eq!(recipients, ["root@db_1", "ops@my_site.lan"]);
+        assert_eq!(mail.headers().get_raw("From"), Some("cluster@db_1"));
     }
 
     #[test]
