@@ -1,4 +1,4 @@
-//! The cryptography of all TLS connections.
+//! The cryptography of the TLS connections that this program configures itself.
 
 use std::sync::Arc;
 
