@@ -134,6 +134,12 @@ impl Event {
         Some((value.get("node")?.as_str()?.to_owned(), time, away))
     }
 
+    /// Returns `true` if a partition without quorum has recorded this event.
+    pub fn is_without_quorum(&self) -> bool {
+        let value = serde_json::from_str::<Value>(&self.line);
+        value.is_ok_and(|value| value["observer"]["quorate"] == false)
+    }
+
     /// Returns the completed operation, if this is an operation event.
     pub fn operation(&self) -> Option<Operation> {
         let is_one = self.line.contains(r#""kind":"operation""#);

@@ -20,6 +20,10 @@ const BYTES_MAX: usize = 1 << 20;
 /// The time window in which two reports of a node's loss count as the same loss.
 const SAME_LOSS_MS: i64 = 10_000;
 
+/// The same for a report from a partition without quorum. The node may never have left the others,
+/// so no join shows that such a loss is over.
+const SAME_CONTACT_LOSS_MS: i64 = 1_000;
+
 /// The maximum number of causes that an event lists. If there are more, it lists none, and readers
 /// derive them from the order of the events.
 const CAUSES_MAX: usize = 100;
@@ -94,6 +98,8 @@ pub(super) struct Journal {
     /// The time at which each node last joined or left. If the node is still absent, the details of
     /// its departure are included.
     away: BTreeMap<String, (WallTime, Option<Departure>)>,
+    /// The nodes whose entry in `away` comes from a partition without quorum.
+    away_without_quorum: BTreeSet<String>,
     /// The nodes that left the membership, each with the time at which it left. A new DC uses this
     /// to record departures that the old DC could not.
     departures: BTreeMap<NodeId, WallTime>,
@@ -152,9 +158,13 @@ impl Journal {
         }
         *seen = event.number;
         if let Some((node, time, away)) = event.membership_change() {
-            let last = self.away.entry(node).or_default();
+            let last = self.away.entry(node.clone()).or_default();
             if last.0 <= time {
                 *last = (time, away);
+                match event.is_without_quorum() {
+                    true => self.away_without_quorum.insert(node),
+                    false => self.away_without_quorum.remove(&node),
+                };
             }
         }
         self.bytes += event.line.len();
@@ -202,7 +212,9 @@ impl Journal {
     /// Returns `true` if the journal has a departure of `node` at about `time` or later.
     pub(super) fn has_loss(&self, node: &str, time: WallTime) -> bool {
         let known = self.away.get(node);
-        known.is_some_and(|(at, away)| away.is_some() && at.0 + SAME_LOSS_MS >= time.0)
+        let is_contact = self.away_without_quorum.contains(node);
+        let window_ms = if is_contact { SAME_CONTACT_LOSS_MS } else { SAME_LOSS_MS };
+        known.is_some_and(|(at, away)| away.is_some() && at.0 + window_ms >= time.0)
     }
 
     /// Returns the time at which a node was lost or left, or `None` if it has returned since.
@@ -279,6 +291,20 @@ mod tests {
         assert_eq!(journal.bytes, KEPT_MAX * 100);
         journal.insert(Event { line: "x".repeat(BYTES_MAX), ..event(2, 1) });
         assert_eq!((journal.kept.len(), journal.bytes), (1, BYTES_MAX));
+    }
+
+    #[test]
+    fn an_earlier_loss_of_contact_does_not_stand_for_a_later_loss() {
+        let has_loss = |quorate: bool, time| {
+            let line = format!(
+                r#"{{"kind":"lost","node":"n2","time":5000,"observer":{{"quorate":{quorate}}}}}"#
+            );
+            let mut journal = Journal::default();
+            journal.insert(Event { line, ..event(1, 1) });
+            journal.has_loss("n2", WallTime(time))
+        };
+        assert!(has_loss(true, 12_000) && has_loss(false, 5_200));
+        assert!(!has_loss(false, 12_000));
     }
 
     #[test]
