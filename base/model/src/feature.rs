@@ -33,6 +33,10 @@ pub enum Feature {
     ShutdownLocks,
     /// A virtual address with port 0 in `ocf:systole:director`.
     DirectorAllPorts,
+    /// The record of drills and rolling restarts in the log.
+    Procedures,
+    /// A change of the cluster key while the cluster runs.
+    KeyChanges,
 }
 
 /// The treatment of a node whose level is not known.
@@ -55,7 +59,7 @@ struct Row {
 }
 
 impl Feature {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 14] = [
         Self::Arbitrators,
         Self::QuorumDevices,
         Self::Tickets,
@@ -68,6 +72,8 @@ impl Feature {
         Self::DirectorOptions,
         Self::ShutdownLocks,
         Self::DirectorAllPorts,
+        Self::Procedures,
+        Self::KeyChanges,
     ];
 
     fn row(self) -> Row {
@@ -85,6 +91,8 @@ impl Feature {
             Self::DirectorOptions => (3, Passes, "director-options", "newer checks of directors"),
             Self::ShutdownLocks => (4, Passes, "shutdown-locks", "shutdown locks"),
             Self::DirectorAllPorts => (4, Passes, "director-all-ports", "directors for all ports"),
+            Self::Procedures => (4, Blocks, "procedures", "drills and rolling restarts"),
+            Self::KeyChanges => (4, Passes, "key-changes", "key changes in a running cluster"),
         };
         Row { level, unknown, key, noun }
     }

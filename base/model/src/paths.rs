@@ -85,6 +85,8 @@ paths! {
     booth_dir = "etc/booth";
     /// The key of remote nodes.
     pacemaker_authkey = "etc/pacemaker/authkey";
+    /// The programs that a rolling restart may run on this host.
+    hooks_dir = "etc/systole/hooks";
 
     /// The directory for Systole's runtime state, which a reboot clears.
     run_dir = "run/systole";
@@ -117,6 +119,8 @@ paths! {
     /// The directory in which the helper processes that run fence agents keep each call and its
     /// result.
     fence_runs_dir = "run/systole/fence-runs";
+    /// The directory with the output and the result of the hooks that have run in this boot.
+    hook_runs_dir = "run/systole/hook-runs";
     /// The directory for agents' state files (`HA_RSCTMP`), which is cleared at boot.
     resource_agents_run_dir = "run/resource-agents";
 
