@@ -16,6 +16,7 @@ pub mod service;
 pub mod setup;
 mod setup_check;
 pub mod tokens;
+pub mod upkeep;
 
 pub use message::ClusterMessage;
 pub use model::known_hosts;
