@@ -120,6 +120,8 @@ done
 %config(noreplace) /etc/pam.d/pcsd
 %config(noreplace) /etc/sysconfig/pacemaker
 %config(noreplace) /etc/sysconfig/pcsd
+%dir /etc/systole
+%dir /etc/systole/hooks
 /usr/sbin/*
 /usr/lib/pacemaker
 /usr/lib/systole

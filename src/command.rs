@@ -70,6 +70,8 @@ enum Helper {
     OpRunner { directory: Option<PathBuf> },
     #[command(hide = true, name = node::fence_runner::ROLE)]
     FenceRunner { call_file: PathBuf },
+    #[command(hide = true, name = pcsd::hook_runner::ROLE)]
+    HookRunner { call_file: PathBuf },
     #[command(hide = true)]
     Pengine,
     #[command(hide = true, name = web::worker::ROLE)]
@@ -157,6 +159,7 @@ impl Helper {
         match self {
             Self::OpRunner { directory } => lrmd::runner::main(directory),
             Self::FenceRunner { call_file } => node::fence_runner::main(&call_file),
+            Self::HookRunner { call_file } => pcsd::hook_runner::main(&call_file),
             Self::WebWorker { user: None } => web::worker::main(),
             Self::WebWorker { user: Some(user) } => exec::as_user::call(&user, web::worker::main),
             Self::Pengine => finish(

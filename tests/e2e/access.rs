@@ -107,11 +107,10 @@ fn access_lists(world: &World, dc: usize, other: usize) -> TestResult {
         &["400 Bad Request", "`bob`"],
     )?;
     world.expect_output(other, &ask("anna", "repetitions?resource=vault"), &["200 OK"])?;
-    world.expect_output(
-        other,
-        &ask("anna", "open_disks"),
-        &["403", "not permitted by the access lists"],
-    )?;
+    for request in ["open_disks", "run_hook", "reboot"] {
+        let refusal = ["403", "not permitted by the access lists"];
+        world.expect_output(other, &ask("anna", request), &refusal)?;
+    }
     world.expect_failure(
         other,
         "systole as-user anna /proc/self/exe pcs cluster stop --all",

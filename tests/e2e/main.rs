@@ -76,6 +76,7 @@ mod stopping;
 mod tickets;
 mod tutorial;
 mod undo;
+mod upkeep;
 mod watchdog;
 mod web;
 mod web_access;
@@ -135,6 +136,7 @@ fn scenarios() -> Vec<Scenario> {
         document_steps::TESTS,
         hosts_steps::TESTS,
         daemons::TESTS,
+        upkeep::TESTS,
         clones::TESTS,
         database::TESTS,
         bundles::TESTS,

@@ -32,6 +32,7 @@ mod stored_log;
 mod supervisor;
 mod systemd;
 mod unit_facts;
+mod upkeep;
 mod users;
 mod web;
 mod write_timeout;
@@ -49,6 +50,7 @@ use tokio_rustls::TlsAcceptor;
 use crate::http::Handlers;
 use crate::remote::Remote;
 use crate::services::Services;
+pub use crate::upkeep::runner as hook_runner;
 use crate::web::Web;
 
 /// The time that work on other threads gets to finish when pcsd exits.

@@ -23,6 +23,7 @@ use crate::library::Library;
 use crate::other_clients::{self, Client};
 use crate::services::Services;
 use crate::store::{self, PUBLIC, SECRET};
+use crate::upkeep::Upkeep;
 use crate::users::access_lists::Restriction;
 use crate::users::accounts;
 use crate::users::login::{Login, Logins};
@@ -102,6 +103,7 @@ pub(crate) struct Remote {
     paths: Paths,
     services: Services,
     library: Library,
+    upkeep: Upkeep,
     tokens: Mutex<Tokens>,
     /// The lifetime of new tokens of all users except hacluster.
     token_lifetime: Option<Duration>,
@@ -124,11 +126,13 @@ impl Remote {
         let tokens = Mutex::new(Tokens::open(&paths.pcsd_users())?);
         let (files, logins) = (Mutex::new(()), Arc::new(Logins::new()));
         let library = Library::new(paths.clone());
+        let upkeep = Upkeep::new(paths.clone(), services.clone());
         let revocations = Mutex::new(BTreeMap::new());
         Ok(Self {
             paths,
             services,
             library,
+            upkeep,
             tokens,
             token_lifetime,
             revocations,
@@ -334,6 +338,9 @@ impl Remote {
             Request::Report => report::build(user, form).await,
             Request::SchedulerInput => self.scheduler_input(form).await,
             Request::OpenDisks => disks::open(&self.paths, form.json()?).await,
+            Request::UpkeepFacts => json(&self.upkeep.facts().await?),
+            Request::RunHook => json(&self.upkeep.run_hook(form).await?),
+            Request::Reboot => self.upkeep.reboot(form).await,
             Request::AcceptToken => self.accept_token(source, form).await,
             Request::DropTokens => self.drop_tokens(source, form).await,
             Request::ListTokens => self.list_tokens(source).await,
@@ -519,6 +526,7 @@ impl Remote {
             }
         }
         files::destroy(&self.paths)?;
+        self.upkeep.forget_runs().await?;
         // A backup of the original pcs has no certificate for the quorum device.
         if !form.flag("restores") {
             store::remove(&self.paths.qdevice_nssdb())?;

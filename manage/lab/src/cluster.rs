@@ -1,15 +1,16 @@
 //! A cluster on the hosts of a lab, set up with ordinary `pcs` commands.
 
-use std::ffi::OsStr;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::console::pause;
 use crate::error::LabError;
 use crate::hosts::{Host, HostPlan, Lab};
+use crate::reboots::{self, Reboots};
 
 /// The password of `hacluster` on all lab hosts. It need not be secret, because the hosts are
 /// unreachable from outside.
@@ -44,7 +45,8 @@ pub struct Cluster {
     tools: PathBuf,
     /// The same for every second host, if those run another program.
     other_tools: Option<PathBuf>,
-    daemons: Mutex<Vec<Child>>,
+    daemons: Arc<Mutex<Vec<Child>>>,
+    reboots: Option<Reboots>,
 }
 
 /// The output, exit status and duration of a command.
@@ -75,7 +77,8 @@ impl CommandOutput {
     }
 }
 
-fn install_links(program: &Path, tools: &Path) -> Result<(), LabError> {
+/// Fills the directory `tools` with the links to `program`, and with the lab's `reboot`.
+fn install_tools(program: &Path, lab: &Path, tools: &Path) -> Result<(), LabError> {
     let made = Command::new(program).arg("install-links").arg(tools).output();
     let made = made.map_err(|source| LabError::Io {
         what: format!("run {} install-links", program.display()),
@@ -87,6 +90,23 @@ fn install_links(program: &Path, tools: &Path) -> Result<(), LabError> {
             reason: String::from_utf8_lossy(&made.stderr).trim().to_owned(),
         });
     }
+    reboots::install_program(lab, tools)
+}
+
+/// Starts pcsd on a host with the assignment `path`, and adds its process to `daemons`.
+fn spawn_daemon(
+    host: &Host,
+    path: &str,
+    own_agents: bool,
+    daemons: &Mutex<Vec<Child>>,
+) -> Result<(), LabError> {
+    let hidden = INSTALLED_AGENTS.iter().filter(|_| own_agents);
+    for directory in hidden.filter(|directory| Path::new(directory).exists()) {
+        let output = host.run(&["mount", "-t", "tmpfs", "none", directory])?;
+        expect(&CommandOutput::of(&output, Duration::ZERO), "hide the installed agents")?;
+    }
+    let child = host.start(&["env", path, "pcsd"], "pcsd.out")?;
+    daemons.lock().unwrap_or_else(PoisonError::into_inner).push(child);
     Ok(())
 }
 
@@ -104,23 +124,45 @@ impl Cluster {
         directory: &Path,
     ) -> Result<Self, LabError> {
         let tools = directory.join("bin");
-        install_links(program, &tools)?;
+        install_tools(program, directory, &tools)?;
         let mut other_tools = None;
         if let Some(other) = other {
             // The hosts see the lab's directory, but not every other one.
             let (copy, links) = (directory.join("systole"), directory.join("other-bin"));
             fs::copy(other, &copy)
                 .map_err(crate::error::io_error(format!("copy {}", other.display())))?;
-            install_links(&copy, &links)?;
+            install_tools(&copy, directory, &links)?;
             other_tools = Some(links);
         }
         let lab = Lab::new(&HostPlan::numbered(plan.nodes, plan.links), program, directory)?;
-        let mut cluster = Self { lab, plan, tools, other_tools, daemons: Mutex::default() };
+        let mut cluster =
+            Self { lab, plan, tools, other_tools, daemons: Arc::default(), reboots: None };
+        cluster.reboots = Some(cluster.serve_reboots());
         for number in 0..cluster.lab.hosts().len() {
             cluster.start_daemon(number)?;
             cluster.set_password(&cluster.lab.hosts()[number])?;
         }
         Ok(cluster)
+    }
+
+    fn serve_reboots(&self) -> Reboots {
+        let hosts = self.lab.hosts();
+        let paths: BTreeMap<String, String> =
+            hosts.iter().map(|host| (host.name().to_owned(), self.path(host))).collect();
+        let (own_agents, daemons) = (self.plan.own_agents, Arc::clone(&self.daemons));
+        Reboots::serve(self.lab.directory(), hosts, move |host| {
+            spawn_daemon(host, &paths[host.name()], own_agents, &daemons)
+        })
+    }
+
+    /// Returns `true` if a host has run `reboot` and is not back yet. It boots by itself.
+    pub fn is_rebooting(&self, number: usize) -> bool {
+        self.reboots.as_ref().is_some_and(|reboots| reboots.is_pending(number))
+    }
+
+    /// Returns how often a host has come back from running `reboot`.
+    pub fn reboot_count(&self, number: usize) -> u32 {
+        self.reboots.as_ref().map_or(0, |reboots| reboots.count(number))
     }
 
     pub(crate) fn set_password(&self, host: &Host) -> Result<(), LabError> {
@@ -134,17 +176,7 @@ impl Cluster {
     }
 
     pub(crate) fn start_daemon_on(&self, host: &Host) -> Result<(), LabError> {
-        let hidden = INSTALLED_AGENTS.iter().filter(|_| self.plan.own_agents);
-        for directory in hidden.filter(|directory| Path::new(directory).exists()) {
-            let output = host.run(&["mount", "-t", "tmpfs", "none", directory])?;
-            expect(&CommandOutput::of(&output, Duration::ZERO), "hide the installed agents")?;
-        }
-        let mut words: Vec<&OsStr> = vec![OsStr::new("env")];
-        let path = self.path(host);
-        words.push(OsStr::new(&path));
-        words.push(OsStr::new("pcsd"));
-        let child = host.start(&words, "pcsd.out")?;
-        self.daemons.lock().unwrap_or_else(PoisonError::into_inner).push(child);
+        spawn_daemon(host, &self.path(host), self.plan.own_agents, &self.daemons)?;
         self.wait_on(
             host,
             Duration::from_secs(60),
@@ -362,7 +394,9 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for child in self.daemons.get_mut().unwrap_or_else(PoisonError::into_inner) {
+        // No host may boot while the lab ends.
+        self.reboots = None;
+        for child in self.daemons.lock().unwrap_or_else(PoisonError::into_inner).iter_mut() {
             // Kill and reap the `nsenter` process through which pcsd was started. Errors are
             // ignored, because the hosts are about to be terminated.
             let _gone = child.kill();

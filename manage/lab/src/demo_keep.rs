@@ -75,26 +75,40 @@ pub(crate) fn run(
     }
     out("\nPress Ctrl-C to stop the demo.");
     let mut down_since = BTreeMap::new();
+    let mut reboot_counts = vec![0; cluster.lab.hosts().len()];
     loop {
         pause(Duration::from_millis(250));
-        for number in 0..cluster.lab.hosts().len() {
+        for (number, reboot_count) in reboot_counts.iter_mut().enumerate() {
+            if cluster.is_rebooting(number) {
+                continue;
+            }
             let host = &cluster.lab.hosts()[number];
+            let name = host.name().to_owned();
+            if *reboot_count != cluster.reboot_count(number) {
+                *reboot_count = cluster.reboot_count(number);
+                down_since.remove(&number);
+                report_boot(&name, after_boot(cluster, number));
+            }
             if host.is_up() {
                 continue;
             }
-            let name = host.name().to_owned();
             let since = down_since.entry(number).or_insert_with(|| {
                 out(&format!("{name} has lost its power."));
                 Instant::now()
             });
             if since.elapsed() >= DOWNTIME {
                 down_since.remove(&number);
-                match cluster.reboot(number).and_then(|()| after_boot(cluster, number)) {
-                    Ok(()) => out(&format!("{name} has booted again.")),
-                    Err(error) => out(&format!("{name}: {}", model::with_causes(&error))),
-                }
+                let booted = cluster.reboot(number).and_then(|()| after_boot(cluster, number));
+                report_boot(&name, booted);
             }
         }
+    }
+}
+
+fn report_boot(name: &str, result: Result<(), LabError>) {
+    match result {
+        Ok(()) => out(&format!("{name} has booted again.")),
+        Err(error) => out(&format!("{name}: {}", model::with_causes(&error))),
     }
 }
 

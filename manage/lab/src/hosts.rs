@@ -9,6 +9,7 @@ use std::net::Ipv4Addr;
 use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, kill};
@@ -84,6 +85,14 @@ pub struct Host {
     directory: PathBuf,
     /// The program that is run with the argument `lab-init` as the host's first process.
     program: PathBuf,
+    power: Arc<Mutex<Power>>,
+    /// A lock that is held during a boot, because two threads may want to boot the host.
+    booting: Arc<Mutex<()>>,
+}
+
+/// The state of a host that changes with each boot.
+#[derive(Debug, Default)]
+struct Power {
     running: Option<Running>,
     /// The number of boots. It is part of the network device names, because a dead host's devices
     /// disappear only after a delay.
@@ -149,7 +158,8 @@ impl Lab {
         fs::write(directory.join("hosts"), host_names(&self.plans))
             .map_err(io_error("write the hosts' names"))?;
         let program = self.program.clone();
-        let mut host = Host { plan, number, directory, program, running: None, boots: 0 };
+        let (power, booting) = (Arc::default(), Arc::default());
+        let mut host = Host { plan, number, directory, program, power, booting };
         host.boot()?;
         Ok(host)
     }
@@ -235,6 +245,26 @@ impl Host {
         &self.plan.name
     }
 
+    /// Returns another handle to the same host.
+    pub(crate) fn share(&self) -> Self {
+        Self {
+            plan: self.plan.clone(),
+            number: self.number,
+            directory: self.directory.clone(),
+            program: self.program.clone(),
+            power: Arc::clone(&self.power),
+            booting: Arc::clone(&self.booting),
+        }
+    }
+
+    fn power(&self) -> MutexGuard<'_, Power> {
+        self.power.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn init(&self) -> Option<Pid> {
+        self.power().running.as_ref().map(|running| running.init)
+    }
+
     /// Returns the address on a link.
     pub fn address(&self, link: usize) -> Option<Ipv4Addr> {
         self.plan.addresses.get(link).copied()
@@ -243,12 +273,12 @@ impl Host {
     /// Returns `true` if the host is powered on and running.
     pub fn is_up(&self) -> bool {
         let is_on = !crate::power::is_off(self.lab(), &self.plan.name);
-        is_on && self.running.as_ref().is_some_and(|running| is_alive(running.init))
+        is_on && self.init().is_some_and(is_alive)
     }
 
     /// Returns the id of the host's init process in the lab's PID namespace.
     pub fn init_pid(&self) -> Option<i32> {
-        self.running.as_ref().map(|running| running.init.as_raw())
+        self.init().map(Pid::as_raw)
     }
 
     /// Returns the directory that holds the disks of all simulated hosts, and that all of them can
@@ -258,17 +288,19 @@ impl Host {
     }
 
     fn device(&self, side: char, link: usize) -> String {
-        format!("{side}{}-{}-{link}", self.number + 1, self.boots)
+        format!("{side}{}-{}-{link}", self.number + 1, self.power().boots)
     }
 
     /// Boots the host with an empty `/run` and its disk as it was left. Does nothing if the host is
     /// up.
     pub fn boot(&mut self) -> Result<(), LabError> {
+        let booting = Arc::clone(&self.booting);
+        let _held = booting.lock().unwrap_or_else(PoisonError::into_inner);
         if self.is_up() {
             return Ok(());
         }
         self.end();
-        self.boots += 1;
+        self.power().boots += 1;
         let ready = self.directory.join("ready");
         fs::write(&ready, "").map_err(io_error("write the ready file"))?;
         let log = fs::File::create(self.directory.join("init.log"))
@@ -286,7 +318,7 @@ impl Host {
             .map_err(io_error("start unshare"))?;
         let init = self.wait_for_init(child, &ready)?;
         let first = init.init.as_raw();
-        self.running = Some(init);
+        self.power().running = Some(init);
         self.wire()?;
         let devices: Vec<String> =
             (0..self.plan.addresses.len()).map(|link| self.device('p', link)).collect();
@@ -316,9 +348,9 @@ impl Host {
     }
 
     fn wire(&self) -> Result<(), LabError> {
-        let Some(running) = &self.running else { return Ok(()) };
+        let Some(init) = self.init() else { return Ok(()) };
         let inside = |line: &str| {
-            let target = running.init.to_string();
+            let target = init.to_string();
             let mut words = vec!["-t", &target, "--net", "ip"];
             words.extend(line.split_whitespace());
             run("nsenter", &words)
@@ -328,7 +360,7 @@ impl Host {
             let (port, device) = (self.device('p', link), self.device('h', link));
             let mac = format!("02:00:00:{link:02x}:{:02x}:01", self.number + 1);
             ip(&format!("link add {port} type veth peer name {device} address {mac}"))?;
-            ip(&format!("link set {device} netns {}", running.init))?;
+            ip(&format!("link set {device} netns {init}"))?;
             ip(&format!("link set {port} master br{link} up"))?;
             inside(&format!("link set {device} name eth{link}"))?;
             inside(&format!("address add {address}/24 brd + dev eth{link}"))?;
@@ -381,14 +413,15 @@ impl Host {
 
     /// Kills the host's init process, which makes the kernel kill its whole PID namespace.
     fn kill_all(&self) {
-        if let Some(running) = &self.running {
-            let _gone = kill(running.init, Signal::SIGKILL);
+        if let Some(init) = self.init() {
+            let _gone = kill(init, Signal::SIGKILL);
         }
     }
 
     pub(crate) fn end(&mut self) {
         self.kill_all();
-        if let Some(mut running) = self.running.take() {
+        let running = self.power().running.take();
+        if let Some(mut running) = running {
             crate::power::disconnect(self.lab(), &self.plan.name);
             resume_nsenter(running.init);
             let _reaped = running.unshare.wait();
@@ -413,8 +446,8 @@ impl Host {
     /// Returns an error if `/proc` cannot be read or a link cannot be reconnected.
     pub fn resume(&self) -> Result<(), LabError> {
         self.signal_all(Signal::SIGCONT)?;
-        if let Some(running) = &self.running {
-            resume_nsenter(running.init);
+        if let Some(init) = self.init() {
+            resume_nsenter(init);
         }
         for link in 0..self.plan.addresses.len() {
             self.reconnect(link)?;
@@ -435,9 +468,9 @@ impl Host {
     /// # Errors
     /// Returns an error if `/proc` cannot be read.
     pub fn processes(&self) -> Result<BTreeSet<Pid>, LabError> {
-        let Some(running) = &self.running else { return Ok(BTreeSet::new()) };
+        let Some(init) = self.init() else { return Ok(BTreeSet::new()) };
         let space = |pid: i32| fs::read_link(format!("/proc/{pid}/ns/pid")).ok();
-        let mine = space(running.init.as_raw());
+        let mine = space(init.as_raw());
         let mut found = BTreeSet::new();
         for entry in fs::read_dir("/proc").map_err(io_error("read /proc"))? {
             let entry = entry.map_err(io_error("read /proc"))?;
@@ -445,7 +478,7 @@ impl Host {
             else {
                 continue;
             };
-            if pid != running.init.as_raw() && mine.is_some() && space(pid) == mine {
+            if pid != init.as_raw() && mine.is_some() && space(pid) == mine {
                 found.insert(Pid::from_raw(pid));
             }
         }
@@ -483,7 +516,7 @@ impl Host {
     /// # Errors
     /// Returns an error if the host is down.
     pub fn command<S: AsRef<OsStr>>(&self, words: &[S]) -> Result<Command, LabError> {
-        let Some(running) = &self.running else {
+        let Some(init) = self.init() else {
             return Err(LabError::Boot {
                 host: self.plan.name.clone(),
                 reason: "it is down".to_owned(),
@@ -491,7 +524,7 @@ impl Host {
         };
         let mut command = Command::new("nsenter");
         command
-            .args(["-t", &running.init.to_string()])
+            .args(["-t", &init.to_string()])
             .args(["--net", "--mount", "--pid", "--uts", "--ipc", "--"])
             .args(words)
             .env_clear()

@@ -25,6 +25,7 @@ pub mod pcsd_client;
 pub mod power;
 pub mod probe;
 pub mod qnetd;
+mod reboots;
 pub mod web_client;
 pub mod web_server;
 

@@ -78,8 +78,8 @@ enum RequiredAccess {
     ReadSome,
     /// Full read access, because the response reveals the whole configuration.
     ReadAll,
-    /// Full write access, because the request changes fencing and can name programs that run as
-    /// root.
+    /// Full write access, because the request changes fencing, reboots the host, or can name
+    /// programs that run as root.
     WriteAll,
 }
 
@@ -92,6 +92,7 @@ fn required_access(request: Request) -> Option<RequiredAccess> {
         Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
             Some(RequiredAccess::WriteAll)
         }
+        Request::RunHook | Request::Reboot => Some(RequiredAccess::WriteAll),
         _ => None,
     }
 }

@@ -158,6 +158,14 @@ requests! {
     HostFacts = "host_facts" needs Read;
     /// Unfences the host on the disks in a [`DisksToOpen`]. Systole extension.
     OpenDisks = "open_disks" needs Write;
+    /// Returns the [`UpkeepFacts`](super::upkeep::UpkeepFacts) of the host. Systole extension.
+    UpkeepFacts = "upkeep_facts" needs Read;
+    /// Returns the [`HookState`](super::upkeep::HookState) of the run `key` of the hook `name`. With
+    /// the flag `start`, starts that run unless it exists. Systole extension.
+    RunHook = "run_hook" needs Write;
+    /// Reboots the host after the response, if the field `boot_id` is still its boot ID. If that
+    /// fails, a repeated request returns the error. Systole extension.
+    Reboot = "reboot" needs Write;
     /// Registers an externally generated token. Allowed only for root on the local socket.
     AcceptToken = "accept_token" needs Full;
     /// Revokes tokens that this host has issued. Allowed only for root on the local socket. Systole
