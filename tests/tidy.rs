@@ -62,6 +62,7 @@ const CORES: &[&str] = &[
     "manage/import/src",
     "pengine/src",
     "membership/src/core",
+    "membership/src/key_change",
     "daemons/crmd/src/core",
     "lrmd/src/core",
     "daemons/stonithd/src/core",

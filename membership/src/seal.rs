@@ -146,34 +146,41 @@ fn cluster_hash(name: &str) -> [u8; 8] {
     hash.to_be_bytes()
 }
 
-/// A cluster's current key and, during key rotation, its previous key.
+/// The key with which a node sends, and the other keys that it accepts during a key change.
 #[derive(Clone, Debug)]
 pub struct Keyring {
     cluster: [u8; 8],
     cipher: Cipher,
     current: AuthKey,
-    previous: Option<AuthKey>,
+    others: Vec<AuthKey>,
 }
+
+/// The name by which a packet's header refers to its key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct KeyId([u8; 4]);
 
 impl Keyring {
     pub fn new(cluster_name: &str, cipher: Cipher, current: AuthKey) -> Self {
-        Self { cluster: cluster_hash(cluster_name), cipher, current, previous: None }
+        Self { cluster: cluster_hash(cluster_name), cipher, current, others: Vec::new() }
     }
 
-    /// Makes `new` the current key. Packets sealed with the previous key are still accepted.
-    pub fn rotate(&mut self, new: AuthKey) {
-        if new.id != self.current.id {
-            self.previous = Some(std::mem::replace(&mut self.current, new));
-        }
+    /// Also accepts packets that are sealed with `key`.
+    pub fn accept(&mut self, key: AuthKey) {
+        self.others.push(key);
     }
 
-    /// Stops accepting packets sealed with the previous key.
-    pub fn drop_previous(&mut self) {
-        self.previous = None;
+    /// Returns the ID of the key with which packets are sealed.
+    pub fn current_id(&self) -> KeyId {
+        KeyId(self.current.id)
+    }
+
+    /// Returns `true` if packets that are sealed with this key can be opened.
+    pub fn accepts(&self, id: KeyId) -> bool {
+        self.find(id.0).is_some()
     }
 
     fn find(&self, id: [u8; 4]) -> Option<&AuthKey> {
-        [Some(&self.current), self.previous.as_ref()].into_iter().flatten().find(|key| key.id == id)
+        std::iter::once(&self.current).chain(&self.others).find(|key| key.id == id)
     }
 }
 
@@ -506,16 +513,16 @@ mod tests {
     fn while_rekeying_both_keys_are_good_and_afterwards_only_the_new_one() {
         let old = keyring(1, "my", Cipher::default());
         let mut sealer_old = sealer(&old, 3);
-        let mut both = old.clone();
-        both.rotate(AuthKey::new(&[2; 128], "my").unwrap());
+        let new = keyring(2, "my", Cipher::default());
+        let mut both = new.clone();
+        both.accept(AuthKey::new(&[1; 128], "my").unwrap());
         let mut sealer_new = sealer(&both, 3);
         let mut opener = Opener::new(old);
         assert_eq!(open(&mut opener, &sealer_new.seal(LINK, b"x")), Err(WRONG_KEY));
-        opener.set_keyring(both.clone());
+        opener.set_keyring(both);
         assert!(open(&mut opener, &sealer_old.seal(LINK, b"x")).is_ok());
         assert!(open(&mut opener, &sealer_new.seal(LINK, b"x")).is_ok());
-        both.drop_previous();
-        opener.set_keyring(both);
+        opener.set_keyring(new);
         assert_eq!(open(&mut opener, &sealer_old.seal(LINK, b"x")), Err(WRONG_KEY));
         assert!(open(&mut opener, &sealer_new.seal(LINK, b"x")).is_ok());
     }

@@ -399,7 +399,8 @@ const STOPPED: &[Step] = &[
         &["Online: ser1 ser2 ser3"],
     ),
     fails(0, "pcs cluster rename other", &["while it runs on 'ser1', 'ser2', 'ser3'"]),
-    fails(0, "pcs cluster authkey corosync", &["while it runs"]),
+    succeeds(0, "pcs cluster authkey corosync", &["ser3: all other keys are refused"]),
+    succeeds(1, "pcs cluster authkey sync", &["ser3: all other keys are refused"]),
     fails(0, "pcs cluster node rename-corosync ser3 third", &["while it runs"]),
     succeeds(2, "pcs cluster kill", &[]).then(0, "pcs status nodes", &["Offline: ser3"]),
     succeeds(0, "pcs cluster start ser3 --wait=90", &["ser3: Cluster started"]).then(

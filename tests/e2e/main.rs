@@ -43,6 +43,7 @@ mod imported;
 mod isolation;
 mod json;
 mod keepalived;
+mod key_change;
 mod large;
 mod lockspaces;
 mod maintenance;
@@ -144,6 +145,7 @@ fn scenarios() -> Vec<Scenario> {
         crashes::TESTS,
         failures::TESTS,
         doctor::TESTS,
+        key_change::TESTS,
         plans::TESTS,
         fence_agents::TESTS,
         fencing::TESTS,

@@ -12,7 +12,7 @@ use crate::error::RequestError;
 use crate::store::{self, PUBLIC, SECRET, StoreError};
 
 /// The file mode of cluster keys: readable only by root and not writable.
-const KEY_MODE: u32 = 0o400;
+pub(crate) const KEY_MODE: u32 = 0o400;
 
 /// Returns the path and mode of a cluster file, or `None` for a secret, which has no fixed path.
 fn path_and_mode(paths: &Paths, kind: FileKind) -> Option<(PathBuf, u32)> {
@@ -109,17 +109,22 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
             if request.kind == FileKind::CorosyncAuthkey
                 && std::os::unix::net::UnixStream::connect(paths.node_socket()).is_ok() =>
         {
-            let message = "the key cannot change while the cluster runs; stop it with \
-                           'pcs cluster stop --all' first";
+            let message = "the key file cannot be replaced while the cluster runs; use 'pcs \
+                           cluster authkey corosync' of this version, or stop the cluster first";
             return FileOutcome { code: FileCode::Unexpected, message: message.to_owned() };
         }
         Some(_) => FileCode::Rewritten,
         None => FileCode::Written,
     };
-    match store::write(&path, &content, mode) {
-        Ok(()) => done(code),
-        Err(error) => failed(&error),
+    if let Err(error) = store::write(&path, &content, mode) {
+        return failed(&error);
     }
+    if request.kind == FileKind::CorosyncAuthkey
+        && let Err(error) = crate::cluster_key::supersede(paths)
+    {
+        return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
+    }
+    done(code)
 }
 
 /// Removes a cluster file.
@@ -166,6 +171,7 @@ pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
     for path in [
         paths.corosync_conf(),
         paths.corosync_authkey(),
+        membership::heartbeat::change_file(paths),
         paths.pacemaker_authkey(),
         qdevice::certificates::copy_file(paths),
         paths.cib_dir(),

@@ -41,6 +41,7 @@ pub(crate) fn collect(paths: &Paths, agents: &str) -> HostFacts {
         missing_agents: missing.map(str::to_owned).collect(),
         sbd: crate::sbd_state::facts(paths),
         key_digest: conf.and_then(|conf| key_digest(paths, &conf)),
+        is_changing_key: crate::cluster_key::is_changing(paths),
         slow_operations: Vec::new(),
         host_name: nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok()),
         addresses: admin::hosts::local_addresses(),

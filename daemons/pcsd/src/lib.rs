@@ -7,6 +7,7 @@
 mod body;
 mod booth;
 mod certificate;
+mod cluster_key;
 mod disks;
 mod error;
 mod executor;

@@ -285,6 +285,8 @@ impl Remote {
             }
             Request::PutFile => self.each_file(form, files::put).await,
             Request::RemoveFile => self.each_file(form, files::remove).await,
+            Request::KeyState => self.on_disk(form, crate::cluster_key::state).await,
+            Request::ChangeKey => self.on_disk(form, crate::cluster_key::change).await,
             Request::KnownHostsChange => self.change_known_hosts(form).await,
             Request::GetQuorumInfo if client == Client::Other => {
                 Ok(other_clients::quorum(&self.paths).await)

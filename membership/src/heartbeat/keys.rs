@@ -1,4 +1,4 @@
-//! Reads the cluster's authentication key (`authkey`).
+//! Reads the cluster's authentication key (`authkey`), and the record of its last change.
 
 use std::fs;
 use std::io;
@@ -6,9 +6,9 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 use corosync_conf::Conf;
+use model::Paths;
 
-/// The minimum key length in bytes, the same as in corosync.
-const KEY_BYTES_MIN: usize = 128;
+use crate::key_change::{ChangeRecord, KEY_BYTES_MIN, Key, Keys};
 
 /// An error while reading the cluster key.
 #[derive(Debug, thiserror::Error)]
@@ -44,17 +44,56 @@ pub enum KeyError {
         /// The key length in bytes.
         length: usize,
     },
+    /// The record of the last key change cannot be parsed.
+    #[error(
+        "{path} is damaged; stop the cluster here, remove the file, and run 'pcs cluster \
+         authkey sync' on another node"
+    )]
+    DamagedRecord { path: PathBuf },
+}
+
+/// Returns the file that holds the cluster key, or `None` if corosync.conf itself does.
+pub fn key_file(conf: &Conf, default: &Path) -> Option<PathBuf> {
+    match (&conf.totem.keyfile, &conf.totem.key) {
+        (Some(path), _) => Some(path.into()),
+        (None, Some(_)) => None,
+        (None, None) => Some(default.to_owned()),
+    }
+}
+
+/// Returns the file with the [`ChangeRecord`] of this host.
+pub fn change_file(paths: &Paths) -> PathBuf {
+    paths.corosync_authkey().with_extension("change")
+}
+
+/// Returns the socket on which the node daemon takes the steps of a key change.
+pub fn key_socket(paths: &Paths) -> PathBuf {
+    paths.run_dir().join("keys.sock")
+}
+
+/// Reads the record of the last key change. It is empty if the key has never changed.
+pub fn read_change_record(paths: &Paths) -> Result<ChangeRecord, KeyError> {
+    let path = change_file(paths);
+    match fs::read(&path) {
+        // The parser's error could quote a part of a key.
+        Ok(text) => serde_json::from_slice(&text).map_err(|_| KeyError::DamagedRecord { path }),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(ChangeRecord::default()),
+        Err(source) => Err(KeyError::Unreadable { path, source }),
+    }
+}
+
+/// Reads the cluster key, and the other keys of an unfinished change.
+pub fn read_keys(conf: &Conf, paths: &Paths) -> Result<Keys, KeyError> {
+    let current = Key(cluster_key(conf, &paths.corosync_authkey())?);
+    Ok(Keys { current, record: read_change_record(paths)? })
 }
 
 /// Reads the cluster key from `totem.keyfile`, `totem.key` or the file `default`, in that order of
 /// precedence.
 pub fn cluster_key(conf: &Conf, default: &Path) -> Result<Vec<u8>, KeyError> {
-    let path = match (&conf.totem.keyfile, &conf.totem.key) {
-        (Some(path), _) => Path::new(path),
-        (None, Some(key)) => {
-            return check_length(key.clone().into_bytes(), format!("totem.key in {}", conf.file));
-        }
-        (None, None) => default,
+    let Some(path) = &key_file(conf, default) else {
+        let key = conf.totem.key.clone().unwrap_or_default();
+        return check_length(key.into_bytes(), format!("totem.key in {}", conf.file));
     };
     let read = fs::metadata(path).and_then(|about| Ok((about, fs::read(path)?)));
     let (about, bytes) = read.map_err(|source| match source.kind() {

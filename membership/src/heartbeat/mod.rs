@@ -24,7 +24,10 @@ use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{Incarnation, NodeId, NodeName, View};
 use nix::time::ClockId;
 
-pub use keys::{KeyError, cluster_key, is_other_than_default};
+pub use keys::{
+    KeyError, change_file, cluster_key, is_other_than_default, key_file, key_socket,
+    read_change_record, read_keys,
+};
 pub use realtime::{
     TOKEN_MS_CONSERVATIVE, TOKEN_MS_REAL_TIME, default_token_ms, is_virtual_machine,
 };
@@ -33,7 +36,7 @@ pub use sockets::{Addresses, LinkError, resolve};
 
 use crate::core::log_claim::LogClaim;
 use crate::core::{Identity, PeerChange, Warning};
-use crate::seal::AuthKey;
+use crate::seal::Keyring;
 use corosync_conf::Conf;
 use model::group::GroupStatus;
 
@@ -47,8 +50,8 @@ pub struct Config {
     pub identity: Identity,
     /// The validated corosync.conf.
     pub conf: Conf,
-    /// The cluster's key.
-    pub key: AuthKey,
+    /// The cluster's keys.
+    pub keyring: Keyring,
     /// The local node's name if corosync.conf gives it none.
     pub host_name: NodeName,
 }
@@ -122,7 +125,7 @@ pub enum StartError {
 }
 
 enum Command {
-    Reload(Box<Conf>, Addresses, Option<AuthKey>),
+    Reload(Box<Conf>, Addresses),
     /// Newly resolved addresses, tagged with the reload count of the corosync.conf that they were
     /// resolved for.
     Resolved(u64, Addresses),
@@ -135,7 +138,8 @@ enum Command {
     ExpectedVotes(u32),
     ServesWithoutQuorum(bool),
     TokenLimit(Option<u64>),
-    DropPreviousKey,
+    /// New keys, and a function to call once they apply.
+    Keys(Box<Keyring>, Box<dyn FnOnce() + Send>),
     Stop,
 }
 
@@ -196,7 +200,7 @@ pub fn spawn(
     config: Config,
     notify: impl FnMut(Notice) + Send + 'static,
 ) -> Result<Handle, StartError> {
-    let Config { identity, conf, key, host_name } = config;
+    let Config { identity, conf, keyring, host_name } = config;
     if !conf.nodes.contains_key(&identity.node) {
         return Err(StartError::NotListed { node: identity.node, file: conf.file });
     }
@@ -222,7 +226,7 @@ pub fn spawn(
         let start = thread::Start {
             identity,
             conf,
-            key,
+            keyring,
             host_name,
             addresses,
             links,
@@ -265,17 +269,11 @@ impl Handle {
         self.shared.alive_ms.store(self.shared.now_ms(), Ordering::Relaxed);
     }
 
-    /// Applies a new corosync.conf and, optionally, a new key. Returns the addresses of all nodes.
+    /// Applies a new corosync.conf. Returns the addresses of all nodes.
     ///
     /// `found` is the result of [`resolve`] for `conf`. Resolving can be slow, so the caller does
-    /// it beforehand. A name that failed to resolve keeps its previous address. The old key is
-    /// accepted until [`Handle::drop_previous_key`] is called.
-    pub fn reload(
-        &self,
-        conf: Conf,
-        found: (Addresses, Vec<LinkError>),
-        key: Option<AuthKey>,
-    ) -> Addresses {
+    /// it beforehand. A name that failed to resolve keeps its previous address.
+    pub fn reload(&self, conf: Conf, found: (Addresses, Vec<LinkError>)) -> Addresses {
         let (mut addresses, failed) = found;
         let mut before = self.conf.lock().unwrap_or_else(PoisonError::into_inner);
         {
@@ -284,16 +282,17 @@ impl Handle {
         }
         before.clone_from(&conf);
         self.shared.configuration.fetch_add(1, Ordering::AcqRel);
-        self.send(Command::Reload(Box::new(conf.clone()), addresses.clone(), key));
+        self.send(Command::Reload(Box::new(conf.clone()), addresses.clone()));
         if !failed.is_empty() {
             self.keep_resolving(conf, addresses.clone());
         }
         addresses
     }
 
-    /// Stops accepting packets sealed with the previous key.
-    pub fn drop_previous_key(&self) {
-        self.send(Command::DropPreviousKey);
+    /// Replaces the keys. The heartbeat thread calls `confirm` once they apply, so that function must
+    /// not block.
+    pub fn set_keys(&self, keyring: Keyring, confirm: impl FnOnce() + Send + 'static) {
+        self.send(Command::Keys(Box::new(keyring), Box::new(confirm)));
     }
 
     /// Starts a clean leave. [`Notice::Left`] follows within half a second.

@@ -9,6 +9,7 @@ use model::BootId;
 
 use super::*;
 use crate::core::STUCK_MS;
+use crate::seal::{AuthKey, Cipher};
 use model::group::ContactState;
 
 /// Returns a port derived from the PID and the test number, so that tests can run in parallel. The
@@ -46,6 +47,10 @@ struct Node {
     hangs: Arc<AtomicBool>,
 }
 
+fn keyring(key: u8) -> Keyring {
+    Keyring::new("my", Cipher::default(), AuthKey::new(&[key; 64], "my").unwrap())
+}
+
 fn start(conf: &Conf, id: u32, life: u64, key: u8) -> Node {
     start_with(conf, id, life, key, false)
 }
@@ -59,8 +64,8 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
         seed: u64::from(id) * 77 + life,
         last_view: 0,
     };
-    let key = AuthKey::new(&[key; 64], "my").unwrap();
-    let config = Config { identity, conf: conf.clone(), key, host_name: "host".into() };
+    let keyring = keyring(key);
+    let config = Config { identity, conf: conf.clone(), keyring, host_name: "host".into() };
     let handle = Arc::new(spawn(config, move |notice| drop(tell.send(notice))).unwrap());
     // Report progress twice before a later hang. A controller that hangs in its first millisecond
     // counts as still starting, and heartbeats would continue for a minute.
@@ -224,8 +229,7 @@ fn a_key_mismatch_is_reported_and_reloading_the_key_fixes_it() {
     let is_wrong_key = |warning: &Warning| matches!(warning, Warning::Unreadable { node, why: crate::core::Unreadable::WrongKey, .. } if node == "n2");
     assert!(is_wrong_key(&warning), "{warning:?}");
     assert!(one.handle.warnings().iter().any(is_wrong_key));
-    let key = AuthKey::new(&[1; 64], "my").unwrap();
-    two.handle.reload(conf.clone(), resolve(&conf), Some(key));
+    two.handle.set_keys(keyring(1), || {});
     one.wait_for_view(2);
     two.wait_for_view(2);
 }
@@ -267,7 +271,7 @@ fn a_second_link_without_an_interface_is_reported_and_the_first_still_works() {
         node.remove("ring1_addr");
     }
     let conf = Conf::from_document(document, "corosync.conf").unwrap();
-    one.handle.reload(conf.clone(), resolve(&conf), None);
+    one.handle.reload(conf.clone(), resolve(&conf));
     shows_it(false);
 }
 
@@ -283,9 +287,9 @@ fn a_start_without_any_usable_link_is_refused() {
         seed: 1,
         last_view: 0,
     };
-    let key = AuthKey::new(&[1; 64], "my").unwrap();
+    let keyring = keyring(1);
     let tell = move |notice| drop(tell.send(notice));
-    let error = spawn(Config { identity, conf, key, host_name: "host".into() }, tell)
+    let error = spawn(Config { identity, conf, keyring, host_name: "host".into() }, tell)
         .unwrap_err()
         .to_string();
     let place = format!("UDP port {} on 127.0.0.1", port(5));

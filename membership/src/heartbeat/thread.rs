@@ -32,7 +32,7 @@ use super::sockets::{self, Addresses, LinkError};
 use super::{Command, Inbox, Notice, Shared};
 use crate::core::beat::Heartbeat;
 use crate::core::{Effect, Event, Group, GroupConf, Identity, STUCK_MS, Unreadable, Warning};
-use crate::seal::{AuthKey, Cipher, Keyring, Opener, Refused, SEAL_BYTES, Sealer};
+use crate::seal::{Keyring, Opener, Refused, SEAL_BYTES, Sealer};
 use corosync_conf::Conf;
 
 /// The gap between two clock reads that counts as a pause. While the thread runs, reads are
@@ -114,7 +114,7 @@ impl Links {
 pub(super) struct Start {
     pub(super) identity: Identity,
     pub(super) conf: Conf,
-    pub(super) key: AuthKey,
+    pub(super) keyring: Keyring,
     pub(super) host_name: NodeName,
     pub(super) addresses: Addresses,
     pub(super) links: Links,
@@ -134,7 +134,6 @@ struct Thread<Tell> {
     links: BTreeMap<LinkId, Link>,
     /// Watches for reconnected network cables. `None` if its netlink socket could not be opened.
     neighbors: Option<Neighbors>,
-    keyring: Keyring,
     sealer: Sealer,
     opener: Opener,
     group: Group,
@@ -163,13 +162,10 @@ struct Thread<Tell> {
 pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     let real_time = realtime::make_real_time();
     realtime::lock_memory();
-    let Start { identity, conf, key, host_name, addresses, links, shared, mut woken, ready } =
+    let Start { identity, conf, keyring, host_name, addresses, links, shared, mut woken, ready } =
         start;
     let Links { links, error_messages, unresolved: _ } = links;
     let default_ms = default_token_ms(real_time, is_virtual_machine());
-    let cluster_name = conf.totem.cluster_name.clone().unwrap_or_default();
-    let cipher = Cipher::from_conf(conf.totem.crypto_cipher.as_deref());
-    let keyring = Keyring::new(&cluster_name, cipher, key);
     let now = Monotonic(shared.now_ms());
     let mut thread = Thread {
         group: Group::new(
@@ -178,8 +174,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
             now,
         ),
         sealer: Sealer::new(&keyring, identity.node, identity.incarnation),
-        opener: Opener::new(keyring.clone()),
-        keyring,
+        opener: Opener::new(keyring),
         identity,
         host_name,
         sender: None,
@@ -460,7 +455,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
     fn process_commands(&mut self, inbox: &Inbox) {
         loop {
             match inbox.try_recv() {
-                Ok(Command::Reload(conf, addresses, key)) => self.reload(*conf, addresses, key),
+                Ok(Command::Reload(conf, addresses)) => self.reload(*conf, addresses),
                 Ok(Command::Resolved(number, addresses)) => {
                     if number == self.shared.configuration.load(Ordering::Acquire) {
                         self.set_addresses(addresses);
@@ -477,9 +472,10 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                     self.handle_event(Event::ServesWithoutQuorum(serves));
                 }
                 Ok(Command::TokenLimit(limit_ms)) => self.handle_event(Event::TokenLimit(limit_ms)),
-                Ok(Command::DropPreviousKey) => {
-                    self.keyring.drop_previous();
-                    self.opener.set_keyring(self.keyring.clone());
+                Ok(Command::Keys(keyring, confirm)) => {
+                    self.sealer.rekey(&keyring);
+                    self.opener.set_keyring(*keyring);
+                    confirm();
                 }
                 Ok(Command::Stop) | Err(TryRecvError::Disconnected) => {
                     self.stop = true;
@@ -490,12 +486,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         }
     }
 
-    fn reload(&mut self, conf: Conf, addresses: Addresses, key: Option<AuthKey>) {
-        if let Some(key) = key {
-            self.keyring.rotate(key);
-            self.sealer.rekey(&self.keyring);
-            self.opener.set_keyring(self.keyring.clone());
-        }
+    fn reload(&mut self, conf: Conf, addresses: Addresses) {
         let default_ms = default_token_ms(self.real_time, is_virtual_machine());
         let me = self.identity.node;
         let group_conf = GroupConf::new(&conf, default_ms, me, &self.host_name);

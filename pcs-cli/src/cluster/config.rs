@@ -192,8 +192,14 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
     Ok(())
 }
 
-/// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes.
+/// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes, and
+/// `pcs cluster authkey sync`, which distributes that of this node.
 pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
+    if matches!(words, [word] if word == "sync") {
+        context.supports(&["--request-timeout", "--skip-offline"])?;
+        let offline = hosts::offline(context);
+        return context.call(|session| session.sync_key(offline));
+    }
     if words.first().is_none_or(|word| word != "corosync") {
         return usage("authkey");
     }

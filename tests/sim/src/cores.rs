@@ -126,6 +126,7 @@ impl World {
         });
         self.note(|| format!("n{node} node daemon {life} starts"));
         self.chronicle.note_start(node);
+        self.keys.load(node);
         self.configure_device_client(node);
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);

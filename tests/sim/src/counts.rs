@@ -76,11 +76,16 @@ pub struct Counts {
     pub judged_causes: u64,
     /// The number of times that the health was judged between two faults.
     pub judged_health: u64,
+    /// The number of completed changes and syncs of the cluster key.
+    pub key_changes: u64,
+    pub unfinished_key_changes: u64,
+    /// The number of nodes that completed key changes have left out.
+    pub nodes_without_key: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 37] {
+    pub fn columns(&self) -> [(&'static str, u64); 40] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -119,6 +124,9 @@ impl Counts {
             ("holds for a serving node", self.service_holds),
             ("judged causes", self.judged_causes),
             ("judgements of health between faults", self.judged_health),
+            ("key changes", self.key_changes),
+            ("unfinished key changes", self.unfinished_key_changes),
+            ("nodes left without the key", self.nodes_without_key),
         ]
     }
 
@@ -167,6 +175,9 @@ impl AddAssign for Counts {
         self.service_holds += other.service_holds;
         self.judged_causes += other.judged_causes;
         self.judged_health += other.judged_health;
+        self.key_changes += other.key_changes;
+        self.unfinished_key_changes += other.unfinished_key_changes;
+        self.nodes_without_key += other.nodes_without_key;
     }
 }
 

@@ -40,6 +40,7 @@ mod heartbeats;
 mod host;
 mod invariants;
 mod kernel;
+mod key_change;
 mod lost_hosts;
 mod mounts;
 mod network;

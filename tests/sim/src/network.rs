@@ -82,8 +82,8 @@ impl World {
                 // Most heartbeats are fast, but one in ten may take up to the maximum delay.
                 let longest = if self.random.permille(100) { delay } else { delay.min(3) };
                 let after = self.random.between(0, longest);
-                let heartbeat = Box::new(heartbeat.clone());
-                self.after(after, SimEvent::HeartbeatArrives { to, link, heartbeat });
+                let (key, heartbeat) = (self.keys.sending_key(from), Box::new(heartbeat.clone()));
+                self.after(after, SimEvent::HeartbeatArrives { to, link, key, heartbeat });
             }
         }
     }
@@ -150,7 +150,7 @@ impl World {
         let there = self.hosts.get(&to).and_then(|host| host.core.as_ref());
         let there = there.filter(|daemon| daemon.conf.nodes.contains(&from));
         let answers = there.is_some_and(|core| !frozen(core)) && !here.is_some_and(frozen);
-        if !reachable || !answers {
+        if !reachable || !answers || !self.keys.may_connect(from, to) {
             self.after(DIAL_PAUSE_MS, SimEvent::Dial { from, to });
             return;
         }

@@ -8,6 +8,7 @@ use model::Safeguard;
 
 use crate::random::Random;
 use crate::setting::{Fencing, Kernels, Setting};
+use crate::state::key_change::KeyChanges;
 
 /// A safety mechanism that the simulator can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,13 +38,16 @@ pub enum Protection {
     /// Half of the voters continue only if they have seen the other half since they started. Both
     /// the log and the quorum rules check this, so the simulator also hides the log from the latter.
     HalfHasMetOthers,
+    /// All daemons accept a new cluster key before a node uses it. To disable this, the simulator
+    /// confirms that step without telling the daemon.
+    KeyAcceptedFirst,
     /// A safety check in the production code, which has its own switch for tests.
     Safeguard(Safeguard),
 }
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 33] = [
+    pub const ALL: [(&'static str, Self); 34] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -51,6 +55,7 @@ impl Protection {
         ("proof", Self::Proof),
         ("silence", Self::Silence),
         ("boot-id", Self::BootId),
+        ("key-accepted-first", Self::KeyAcceptedFirst),
         ("unfence-after-stop", Self::Safeguard(Safeguard::UnfenceAfterStop)),
         ("left-running", Self::Safeguard(Safeguard::LeftRunning)),
         ("hold-while-fencing", Self::Safeguard(Safeguard::HoldWhileFencing)),
@@ -84,6 +89,7 @@ impl Protection {
     pub fn matters_to(self, seed: u64) -> bool {
         let setting = Setting::draw(&mut Random::new(seed));
         match self {
+            Self::KeyAcceptedFirst => KeyChanges::draw(seed, &setting).is_some(),
             Self::Silence => setting.fencing == Fencing::WrongOutlet,
             Self::Safeguard(
                 Safeguard::LockspaceAwaitsFencing
@@ -130,6 +136,7 @@ impl Protection {
             Self::TakingUp | Self::Adoption | Self::Proof | Self::Silence => {
                 return &[1, 2, 19, 20];
             }
+            Self::KeyAcceptedFirst => return &[27],
             Self::BootId => return &[1, 2, 6, 17],
             Self::Safeguard(safeguard) => safeguard,
         };

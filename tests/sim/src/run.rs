@@ -267,6 +267,7 @@ fn run_until_healthy(world: &mut World) {
 fn whole(world: &World) -> Result<(), String> {
     if !world.client.is_done()
         || world.resizing.is_in_progress()
+        || !world.keys.is_settled()
         || world.operator.command.is_some()
     {
         return Err("what was asked of the cluster is not done".to_owned());

@@ -198,6 +198,7 @@ impl World {
         self.observe_idle_dcs();
         self.send_next_request();
         self.continue_resize();
+        self.continue_key_changes();
         self.continue_cluster_restart();
         self.tend_ticket();
         self.follow_advice();

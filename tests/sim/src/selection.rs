@@ -4,6 +4,7 @@ use std::str::FromStr;
 
 use crate::random::Random;
 use crate::setting::{FENCINGS, Fencing, KINDS, Kind, POLICIES, Setting};
+use crate::state::key_change::KeyChanges;
 
 /// A property of a simulated cluster, as named by `sim --only`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,6 +34,7 @@ enum Property {
     LostHosts,
     TwoLinks,
     UnfencedSplits,
+    KeyChange,
 }
 
 impl Selector {
@@ -61,6 +63,7 @@ impl Selector {
             Property::LostHosts => setting.loses_hosts,
             Property::TwoLinks => setting.links == 2,
             Property::UnfencedSplits => setting.splits_unfenced,
+            Property::KeyChange => KeyChanges::draw(seed, &setting).is_some(),
         }
     }
 }
@@ -90,6 +93,7 @@ impl FromStr for Selector {
             ("lost-hosts", Property::LostHosts),
             ("two-links", Property::TwoLinks),
             ("unfenced-splits", Property::UnfencedSplits),
+            ("key-change", Property::KeyChange),
         ];
         let (names, properties): (Vec<_>, Vec<_>) = kinds
             .into_iter()

@@ -24,6 +24,8 @@ pub(crate) enum Step {
     LockspaceStopped,
     /// A node daemon has begun to connect to a remote node.
     RemoteDialed,
+    /// A host has written a step of a key change.
+    KeyChange,
 }
 
 /// The points that every kind of cluster reaches.

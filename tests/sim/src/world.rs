@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crmd::core::Now;
 use lrmd::core::{Outcome, Token};
 use membership::core::beat::Heartbeat;
+use membership::seal::KeyId;
 use model::group::LinkId;
 use model::{
     ExecutorCommand, ExecutorReport, Generation, Incarnation, Monotonic, NodeId, ResourceId,
@@ -29,6 +30,7 @@ use crate::state::cluster_restart::ClusterRestart;
 use crate::state::device::{DeviceEvent, DeviceHost};
 use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::interruption::{Interruption, Mishap};
+use crate::state::key_change::KeyChanges;
 use crate::state::partitions::Leaderless;
 use crate::state::recovery::Operator;
 use crate::state::remotes::{RemoteEvent, Remotes};
@@ -82,6 +84,8 @@ pub(crate) enum SimEvent {
     HeartbeatArrives {
         to: NodeId,
         link: LinkId,
+        /// The key that sealed it, in a seed with key changes.
+        key: Option<KeyId>,
         heartbeat: Box<Heartbeat>,
     },
     /// The main loop's timer fires.
@@ -253,6 +257,7 @@ pub struct World {
     /// The newest `corosync.conf`.
     pub(crate) conf: ConfFile,
     pub(crate) resizing: Resizing,
+    pub(crate) keys: KeyChanges,
     pub(crate) now: u64,
     pub(crate) random: Random,
     pub(crate) calm: bool,
@@ -311,7 +316,9 @@ impl World {
     /// Creates the simulation for a seed. The hosts power on during the first simulated second.
     pub fn new(seed: u64, removed: Option<Protection>, trace: bool) -> Self {
         let mut random = Random::new(seed);
-        Self::with(Setting::draw(&mut random), random, removed, trace)
+        let setting = Setting::draw(&mut random);
+        let keys = KeyChanges::draw(seed, &setting).unwrap_or_default();
+        Self { keys, ..Self::with(setting, random, removed, trace) }
     }
 
     pub(crate) fn with(
@@ -339,6 +346,7 @@ impl World {
             setting,
             conf,
             resizing: Resizing::default(),
+            keys: KeyChanges::default(),
             wires: BTreeMap::new(),
             cut: BTreeMap::new(),
             muted: BTreeSet::new(),
@@ -521,7 +529,9 @@ impl World {
             SimEvent::StartDaemon { node, boots } => self.start_daemon(node, boots),
             SimEvent::StartExecutor { node, boots } => self.start_executor(node, boots),
             SimEvent::GroupWake { node, life } => self.group_wakes(node, life),
-            SimEvent::HeartbeatArrives { to, link, heartbeat } => self.hear(to, link, heartbeat),
+            SimEvent::HeartbeatArrives { to, link, key, heartbeat } => {
+                self.open_heartbeat(to, link, key, heartbeat);
+            }
             SimEvent::DaemonTick { node, life } => self.daemon_ticks(node, life),
             SimEvent::Input { node, life, input } => self.input(node, life, *input),
             SimEvent::DiskDone { node, life } => self.disk_done(node, life),

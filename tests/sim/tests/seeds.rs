@@ -49,6 +49,8 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         seed_with_count("cluster-restart", 400, |counts| counts.cluster_restarts),
         seed_with_count("guest,storage", 400, |counts| counts.guest_losses),
         seed_with_count("arbitrator", 400, |counts| counts.arbitrator_losses),
+        seed_with_count("key-change", 400, |counts| counts.nodes_without_key),
+        seed_with_count("key-change", 400, |counts| counts.unfinished_key_changes),
     ];
     for seed in (1..=30).chain(chosen).chain(rare) {
         let report = run(order(seed, 400));
@@ -92,6 +94,11 @@ fn is_noticed(removed: Protection) -> bool {
 #[test]
 fn an_executor_that_accepts_stale_commands_is_detected() {
     assert!(is_noticed(Protection::Authority));
+}
+
+#[test]
+fn a_key_that_is_used_before_all_daemons_accept_it_is_noticed() {
+    assert!(is_noticed(Protection::KeyAcceptedFirst));
 }
 
 #[test]

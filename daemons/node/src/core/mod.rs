@@ -45,6 +45,7 @@ pub mod host_facts;
 mod inputs;
 mod interface;
 pub mod journal;
+mod key_change;
 mod leader_check;
 mod leave;
 mod liveness;

@@ -30,6 +30,7 @@ pub(super) fn watch(
 ) -> std::io::Result<()> {
     let key = conf.totem.keyfile.as_ref().map_or_else(|| paths.corosync_authkey(), Into::into);
     let mut files = vec![paths.corosync_conf(), key, paths.pacemaker_authkey()];
+    files.push(membership::heartbeat::change_file(paths));
     files.extend(paths.settings("sbd"));
     files.extend(
         ["cib.xml.sig", "cib.xml", "incarnation", "view"].map(|name| paths.cib_dir().join(name)),

@@ -8,7 +8,7 @@ use membership::core::{Identity, PeerChange, Warning};
 use membership::heartbeat::{
     self, Addresses, Config, Handle, LinkError, Notice, Silence, StartError,
 };
-use membership::seal::AuthKey;
+use membership::seal::Keyring;
 use model::group::GroupStatus;
 use model::quorum_device::{DeviceAnswer, DeviceQuestion};
 use model::{NodeId, NodeName, View};
@@ -86,7 +86,7 @@ impl Heartbeats {
     pub(super) async fn start(
         identity: Identity,
         conf: Conf,
-        key: AuthKey,
+        keyring: Keyring,
         host_name: NodeName,
     ) -> Result<Self, StartError> {
         let (sender, inputs) = mpsc::unbounded_channel();
@@ -105,7 +105,7 @@ impl Heartbeats {
             // Sending fails only after the event loop has ended.
             let _sent = input(notice, &name).map(|input| sender.send(input));
         };
-        let handle = heartbeat::spawn(Config { identity, conf, key, host_name }, on_notice)?;
+        let handle = heartbeat::spawn(Config { identity, conf, keyring, host_name }, on_notice)?;
         // Wait for the token timeout, which depends on whether the thread obtains real-time
         // scheduling.
         for _ in 0..FIRST_STATUS_TRIES {
@@ -147,7 +147,12 @@ impl Heartbeats {
     /// Applies a changed corosync.conf with its resolved addresses. Returns the current addresses
     /// of all nodes.
     pub(super) fn reload(&self, conf: Conf, found: (Addresses, Vec<LinkError>)) -> Addresses {
-        self.handle.reload(conf, found, None)
+        self.handle.reload(conf, found)
+    }
+
+    /// See [`Handle::set_keys`].
+    pub(super) fn set_keys(&self, keyring: Keyring, confirm: impl FnOnce() + Send + 'static) {
+        self.handle.set_keys(keyring, confirm);
     }
 
     /// Returns the membership status for tools.

@@ -89,3 +89,10 @@ impl SchedulerRemarks {
         }
     }
 }
+
+/// Logs a refused heartbeat for debugging. If its sender is a member, no warning shows it.
+pub(super) fn refused_heartbeat(warning: &membership::core::Warning) {
+    if let membership::core::Warning::Unreadable { node, address, why, .. } = warning {
+        tracing::debug!(target: exec::log::MEMBERSHIP, node, address, ?why, "refused a heartbeat");
+    }
+}

@@ -21,6 +21,7 @@ mod file_access;
 mod heartbeats;
 mod info;
 mod input_backlog;
+mod key_socket;
 mod liveness_checks;
 mod log_lines;
 pub mod marker;

@@ -17,6 +17,7 @@ use crate::core::{Input, NodeCore};
 use super::absent::{AbsentNode, PcsdProbes, PcsdReport};
 use super::conf;
 use super::heartbeats::{GroupInput, Heartbeats};
+use super::key_socket::{ClusterKeys, KeyRequest};
 use super::peers::{PeerInput, Peers};
 use super::quorum_device::QuorumDevice;
 
@@ -26,6 +27,7 @@ pub(super) enum NetworkInput {
     Group(GroupInput),
     Peer(PeerInput),
     Device(qdevice::core::Notice),
+    Key(KeyRequest),
 }
 
 /// Keeps the connections in line with the membership view and with corosync.conf.
@@ -40,6 +42,7 @@ pub(super) struct Network {
     pcsd_probes: PcsdProbes,
     device: QuorumDevice,
     conf: ConfSummary,
+    keys: ClusterKeys,
 }
 
 impl Network {
@@ -49,11 +52,22 @@ impl Network {
         paths: &Paths,
         heartbeats: Heartbeats,
         (peers, peer_inputs): (Peers, mpsc::Receiver<PeerInput>),
+        keys: ClusterKeys,
     ) -> Self {
         let mut device = QuorumDevice::new(me, paths);
         device.configure(conf, &heartbeats);
         let (pcsd_probes, conf) = (PcsdProbes::new(paths, conf), ConfSummary::of(conf));
-        Self { me, heartbeats, is_suspended: false, peers, peer_inputs, pcsd_probes, device, conf }
+        Self {
+            me,
+            heartbeats,
+            is_suspended: false,
+            peers,
+            peer_inputs,
+            pcsd_probes,
+            device,
+            conf,
+            keys,
+        }
     }
 
     /// Waits for the next event. Returns `None` if all sources have ended.
@@ -62,6 +76,7 @@ impl Network {
             Some(input) = self.heartbeats.next() => Some(NetworkInput::Group(input)),
             Some(input) = self.peer_inputs.recv() => Some(NetworkInput::Peer(input)),
             Some(notice) = self.device.next() => Some(NetworkInput::Device(notice)),
+            Some(request) = self.keys.next() => Some(NetworkInput::Key(request)),
             else => None,
         }
     }
@@ -154,6 +169,21 @@ impl Network {
     /// Returns the last check of an absent node's pcsd, or `None` if it has not been probed.
     pub(super) fn pcsd_report(&self, node: NodeId) -> Option<&PcsdReport> {
         self.pcsd_probes.report(node)
+    }
+
+    /// Takes a step of a key change. The response is sent once the heartbeats have the new keys.
+    pub(super) fn handle_key_request(&mut self, request: KeyRequest, core: &NodeCore) {
+        let state = core.key_change_state(&self.heartbeats.snapshot());
+        // pcsd may have given up.
+        let respond = move |response| drop(request.reply.send(response));
+        match request.step.map_or(Ok(None), |step| self.keys.take(&step)) {
+            Ok(Some((keyring, trust))) => {
+                self.peers.set_trust(trust);
+                self.heartbeats.set_keys(keyring, move || respond(Ok(state)));
+            }
+            Ok(None) => respond(Ok(state)),
+            Err(error) => respond(Err(model::with_causes(&error))),
+        }
     }
 
     /// Applies a changed corosync.conf with its resolved addresses.

@@ -3,6 +3,9 @@
 //! Messages for an unreachable peer are dropped. The event loop is notified of each reconnection,
 //! after which raft and the DC resend what is needed. A connection carries only messages sent after
 //! that notification, so no message overtakes the resent copy of a lost one.
+//!
+//! When the cluster keys change, each connection is renewed without the loss of a message, so the
+//! event loop is not notified. A connection whose key is no longer accepted ends.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,7 +15,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
+use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
+use tokio::task::{JoinHandle, JoinSet};
+use tokio_rustls::server::TlsStream;
+use tokio_stream::wrappers::ReceiverStream;
 use tokio_stream::{Stream, StreamExt as _};
 use tonic::transport::{Channel, Endpoint, Server};
 use tonic::{Request, Response, Status, Streaming};
@@ -86,12 +93,12 @@ pub(crate) struct PeerAddress {
 #[derive(Debug)]
 pub(crate) struct Peers {
     me: Hello,
-    trust: Arc<Trust>,
+    trust: watch::Sender<Trust>,
     inbox: mpsc::Sender<PeerInput>,
     outboxes: BTreeMap<NodeId, Outbox>,
     incoming: Incoming,
     /// The server at each address of this node, or `None` if that address could not be bound.
-    servers: BTreeMap<SocketAddr, Option<tokio::task::JoinHandle<()>>>,
+    servers: BTreeMap<SocketAddr, Option<JoinHandle<()>>>,
 }
 
 #[derive(Debug)]
@@ -105,7 +112,7 @@ struct Outbox {
     buffer: SendBuffer,
     /// The peer's addresses, and a counter whose increment forces a reconnection.
     dial: watch::Sender<(Vec<SocketAddr>, u64)>,
-    task: tokio::task::JoinHandle<()>,
+    task: JoinHandle<()>,
     is_up: Arc<AtomicBool>,
 }
 
@@ -190,15 +197,44 @@ pub(crate) fn listener(address: SocketAddr) -> std::io::Result<std::net::TcpList
     Ok(socket.into())
 }
 
+/// Passes each connection to `server` once its handshake with the keys of that moment has succeeded.
+async fn accept(
+    listener: tokio::net::TcpListener,
+    trust: watch::Receiver<Trust>,
+    server: mpsc::Sender<TlsStream<TcpStream>>,
+) {
+    let mut handshakes = JoinSet::new();
+    loop {
+        tokio::select! {
+            accepted = listener.accept() => match accepted {
+                Ok((stream, _)) if stream.set_nodelay(true).is_ok() => {
+                    let handshake = trust.borrow().server().accept(stream);
+                    handshakes.spawn(tokio::time::timeout(HANDSHAKE_TIMEOUT, handshake));
+                }
+                Ok(_) => {}
+                // The process may be out of file descriptors.
+                Err(_) => tokio::time::sleep(RECONNECT_INTERVAL).await,
+            },
+            Some(ended) = handshakes.join_next() => {
+                if let Ok(Ok(Ok(stream))) = ended && server.send(stream).await.is_err() {
+                    return;
+                }
+            }
+            () = server.closed() => return,
+        }
+    }
+}
+
 impl Peers {
     /// Starts serving peers on `listeners`. Outgoing connections start with `configure`.
     pub(crate) fn start(
         me: Hello,
-        trust: Arc<Trust>,
+        trust: Trust,
         listeners: Vec<std::net::TcpListener>,
         inbox: mpsc::Sender<PeerInput>,
     ) -> std::io::Result<Self> {
-        let incoming = Incoming { inbox: inbox.clone(), newest: Arc::default() };
+        let (trust, watched) = watch::channel(trust);
+        let incoming = Incoming { inbox: inbox.clone(), newest: Arc::default(), trust: watched };
         let (outboxes, servers) = (BTreeMap::new(), BTreeMap::new());
         let mut peers = Self { me, trust, inbox, outboxes, incoming, servers };
         listeners.into_iter().try_for_each(|listener| peers.serve(listener))?;
@@ -209,16 +245,15 @@ impl Peers {
         let address = listener.local_addr()?;
         listener.set_nonblocking(true)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
-        let stream = tonic::transport::server::TcpIncoming::from(listener).with_nodelay(Some(true));
+        let (connected, stream) = mpsc::channel(1);
+        let accepting = accept(listener, self.trust.subscribe(), connected);
         let service = PeerServer::new(self.incoming.clone()).max_decoding_message_size(MESSAGE_MAX);
         let server = Server::builder()
-            .tls_config(self.trust.server().timeout(HANDSHAKE_TIMEOUT))
-            .map_err(std::io::Error::other)?
             .http2_keepalive_interval(Some(PING_INTERVAL))
             .http2_keepalive_timeout(Some(PING_INTERVAL))
-            .serve_with_incoming(service, stream);
+            .serve_with_incoming(service, ReceiverStream::new(stream).map(std::io::Result::Ok));
         let task = tokio::spawn(async move {
-            if let Err(error) = server.await {
+            if let (Err(error), ()) = tokio::join!(server, accepting) {
                 tracing::error!(
                     "this node no longer accepts connections from other nodes: {error}"
                 );
@@ -228,12 +263,17 @@ impl Peers {
         Ok(())
     }
 
+    /// Applies changed cluster keys to new and established connections.
+    pub(crate) fn set_trust(&self, trust: Trust) {
+        self.trust.send_replace(trust);
+    }
+
     /// Accepts new connections at exactly these addresses. Call this periodically, because links
     /// change with corosync.conf, and the host may get an address later.
     pub(crate) fn listen_on(&mut self, own: &[SocketAddr]) {
         self.servers.retain(|address, task| {
             let is_kept = own.contains(address);
-            task.iter().filter(|_| !is_kept).for_each(tokio::task::JoinHandle::abort);
+            task.iter().filter(|_| !is_kept).for_each(JoinHandle::abort);
             is_kept
         });
         for address in own {
@@ -290,7 +330,7 @@ impl Peers {
             queued: Arc::clone(&queued),
             peer: peer.id,
             me: self.me.clone(),
-            trust: Arc::clone(&self.trust),
+            trust: self.trust.subscribe(),
             inbox: self.inbox.clone(),
             messages,
             orders,
@@ -389,7 +429,7 @@ struct Link {
     is_up: Arc<AtomicBool>,
     peer: NodeId,
     me: Hello,
-    trust: Arc<Trust>,
+    trust: watch::Receiver<Trust>,
     inbox: mpsc::Sender<PeerInput>,
     messages: mpsc::Receiver<Batch>,
     connection: Connection,
@@ -418,46 +458,50 @@ impl Link {
         }
     }
 
-    /// Opens a channel to the peer at `address`. Logs the reason if that fails.
-    async fn dial(&self, address: SocketAddr) -> Option<Channel> {
-        let endpoint = Endpoint::from_shared(format!("https://{address}"))
-            .and_then(|endpoint| endpoint.tls_config(self.trust.client(self.peer)));
-        let endpoint = match endpoint {
-            Ok(endpoint) => endpoint
+    /// Returns an attempt to open a channel to the peer at `address` with the current keys. It logs the
+    /// reason if it fails.
+    fn dial(&mut self, address: SocketAddr) -> impl Future<Output = Option<Channel>> + use<> {
+        let (peer, tls) = (self.peer, self.trust.borrow_and_update().client(self.peer));
+        async move {
+            let endpoint = Endpoint::from_shared(format!("https://{address}"))
+                .and_then(|endpoint| endpoint.tls_config(tls))
+                .inspect_err(|error| tracing::error!("cannot connect to {address}: {error}"))
+                .ok()?
                 .connect_timeout(DIAL_TIMEOUT)
                 .tcp_nodelay(true)
                 .http2_keep_alive_interval(PING_INTERVAL)
                 .keep_alive_timeout(PING_INTERVAL)
-                .keep_alive_while_idle(true),
-            Err(error) => {
-                tracing::error!("cannot connect to {address}: {error}");
+                .keep_alive_while_idle(true);
+            let dialled = tokio::time::timeout(DIAL_TIMEOUT * 2, endpoint.connect()).await;
+            let Ok(Ok(channel)) = dialled else {
+                tracing::debug!(%peer, %address, "no answer");
                 return None;
-            }
-        };
-        let dialled = tokio::time::timeout(DIAL_TIMEOUT * 2, endpoint.connect()).await;
-        let Ok(Ok(channel)) = dialled else {
-            tracing::debug!(peer = %self.peer, %address, "no answer");
-            return None;
-        };
-        Some(channel)
+            };
+            Some(channel)
+        }
+    }
+
+    /// Begins a stream of messages. The returned task ends with `true` once the stream is closed and
+    /// the peer has read all of it.
+    fn open_stream(&self, channel: Channel) -> (mpsc::Sender<Vec<Message>>, JoinHandle<bool>) {
+        let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
+        let (forward, outgoing) = mpsc::channel(64);
+        let hello = Message { kind: Some(message::Kind::Hello(self.me.clone())) };
+        let stream = BatchStream { ready: vec![hello].into_iter(), ..BatchStream::new(outgoing) };
+        (forward, tokio::spawn(async move { client.link(stream).await.is_ok() }))
     }
 
     /// Connects once and sends messages until the connection breaks.
     async fn run_connection(&mut self, address: SocketAddr) {
         let Some(channel) = self.dial(address).await else { return };
-        let mut client = PeerClient::new(channel).max_encoding_message_size(MESSAGE_MAX);
         // Discard the messages queued for the previous connection, before the event loop resends
         // the lost ones.
         while let Ok(batch) = self.messages.try_recv() {
             self.queued.fetch_sub(batch.messages.len(), Ordering::Relaxed);
         }
         self.connection.0 += 1;
-        let (forward, outgoing) = mpsc::channel(64);
-        let hello = Message { kind: Some(message::Kind::Hello(self.me.clone())) };
-        if forward.try_send(vec![hello]).is_err() {
-            return;
-        }
-        let mut call = tokio::spawn(async move { client.link(BatchStream::new(outgoing)).await });
+        let (mut forward, mut call) = self.open_stream(channel);
+        let mut renewals = JoinSet::new();
         if self.inbox.send(PeerInput::Up(self.peer, self.connection)).await.is_err() {
             return;
         }
@@ -485,6 +529,20 @@ impl Link {
                     }
                 },
                 _ended = &mut call => break,
+                Ok(()) = self.trust.changed() => {
+                    renewals = JoinSet::new();
+                    renewals.spawn(self.dial(address));
+                }
+                Some(renewed) = renewals.join_next() => {
+                    let Ok(Some(channel)) = renewed else { break };
+                    // The peer drops the rest of a stream when the next one begins.
+                    drop(forward);
+                    let drained = tokio::time::timeout(PING_INTERVAL, &mut call).await;
+                    if !matches!(drained, Ok(Ok(true))) {
+                        break;
+                    }
+                    (forward, call) = self.open_stream(channel);
+                }
                 changed = self.orders.changed() => {
                     if changed.is_err() {
                         return;
@@ -536,12 +594,24 @@ struct Incoming {
     /// The sequence number of each node's newest connection. Messages from older connections are
     /// dropped.
     newest: Arc<Mutex<BTreeMap<u32, u64>>>,
+    trust: watch::Receiver<Trust>,
 }
 
 #[tonic::async_trait]
 impl Peer for Incoming {
     async fn link(&self, request: Request<Streaming<Message>>) -> Result<Response<Bye>, Status> {
-        let mut stream = request.into_inner();
+        let (chain, mut trust) = (request.peer_certs().unwrap_or_default(), self.trust.clone());
+        let revoked = async { trust.wait_for(|trust| !trust.accepts(&chain)).await.is_ok() };
+        tokio::select! {
+            biased;
+            true = revoked => Err(Status::unauthenticated("the cluster key has changed")),
+            ended = self.receive(request.into_inner()) => ended,
+        }
+    }
+}
+
+impl Incoming {
+    async fn receive(&self, mut stream: Streaming<Message>) -> Result<Response<Bye>, Status> {
         let first = stream.message().await?;
         let Some(Message { kind: Some(message::Kind::Hello(hello)) }) = first else {
             return Err(Status::invalid_argument(
@@ -577,91 +647,4 @@ impl Peer for Incoming {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn status(text: &str) -> message::Kind {
-        message::Kind::Status(text.into())
-    }
-
-    #[test]
-    fn non_urgent_messages_are_sent_with_an_urgent_one_or_after_a_delay() {
-        let began = Instant::now();
-        let at = |ms| began + Duration::from_millis(ms);
-        let mut buffer = SendBuffer::new(began);
-        let mut say = |ms, kind: message::Kind| {
-            buffer.add(kind);
-            let due = buffer.take_due(at(ms));
-            due.into_iter().filter_map(|message| message.kind).collect::<Vec<_>>()
-        };
-        assert_eq!(say(1_000, status("1")), [status("1")], "nothing was said for long");
-        assert_eq!(say(1_001, status("2")), []);
-        assert_eq!(say(1_002, status("3")), []);
-        let answer = message::Kind::MayLeave(message::MayLeave {});
-        assert_eq!(say(1_003, answer.clone()), [status("2"), status("3"), answer]);
-        assert_eq!(say(1_004, status("4")), []);
-        assert_eq!(say(1_013, status("5")), [status("4"), status("5")]);
-        assert!(buffer.take_due(at(2_000)).is_empty());
-    }
-
-    fn start(
-        node: u32,
-        listeners: Vec<std::net::TcpListener>,
-    ) -> (Peers, mpsc::Receiver<PeerInput>) {
-        let trust = Trust::new(&[7; 256], "test", NodeId(node)).unwrap();
-        let (inbox, inputs) = mpsc::channel(16);
-        let hello = Hello { node, ..Hello::default() };
-        (Peers::start(hello, Arc::new(trust), listeners, inbox).unwrap(), inputs)
-    }
-
-    #[tokio::test]
-    async fn a_link_accepts_connections_as_soon_as_its_address_can_be_bound() {
-        let occupant = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let addresses = vec![occupant.local_addr().unwrap()];
-        let (mut receiver, _received) = start(2, Vec::new());
-        receiver.listen_on(&addresses);
-        drop(occupant);
-        receiver.listen_on(&addresses);
-        let (mut sender, mut links) = start(1, Vec::new());
-        sender.configure(&[PeerAddress { id: NodeId(2), name: "peer".to_owned(), addresses }]);
-        let input = tokio::time::timeout(Duration::from_secs(60), links.recv()).await;
-        assert!(matches!(input, Ok(Some(PeerInput::Up(..)))));
-    }
-
-    #[tokio::test]
-    async fn messages_sent_before_a_connection_is_announced_are_dropped() {
-        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-        let (peer, addresses) = (NodeId(2), vec![listener.local_addr().unwrap()]);
-        let (_receiver, mut received) = start(2, vec![listener]);
-        let (mut sender, mut links) = start(1, Vec::new());
-        sender.configure(&[PeerAddress { id: peer, name: "peer".to_owned(), addresses }]);
-        let Some(PeerInput::Up(_, connection)) = links.recv().await else { panic!("no link") };
-
-        sender.send(peer, message::Kind::Raft(b"queued".to_vec()));
-        sender.flush();
-        sender.send(peer, status("held"));
-        sender.connected(peer, connection);
-        let first = message::Kind::Raft(b"first".to_vec());
-        sender.send(peer, first.clone());
-        sender.flush();
-
-        let Some(PeerInput::Received { message, .. }) = received.recv().await else {
-            panic!("no message")
-        };
-        assert_eq!(message, first);
-    }
-
-    #[tokio::test]
-    async fn messages_that_are_sent_together_are_ready_together() {
-        let message = |text| Message { kind: Some(status(text)) };
-        let (sender, incoming) = mpsc::channel(4);
-        let mut stream = BatchStream::new(incoming);
-        sender.try_send(vec![message("1"), message("2")]).unwrap();
-        sender.try_send(vec![message("3")]).unwrap();
-        drop(sender);
-        for text in ["1", "2", "3"] {
-            assert_eq!(stream.next().await, Some(message(text)));
-        }
-        assert_eq!(stream.next().await, None);
-    }
-}
+mod tests;

@@ -182,6 +182,7 @@ impl Daemon {
                 self.announce_watchdog();
             }
             NetworkInput::Device(notice) => self.record_device_event(notice),
+            NetworkInput::Key(request) => self.io.network.handle_key_request(request, &self.core),
             NetworkInput::Peer(input) => {
                 self.handle_peer_input(input);
                 for _ in 0..INPUT_BATCH_MAX {
@@ -309,6 +310,7 @@ impl Daemon {
             GroupInput::HoldFencing { ms } => self.step(Input::HoldFencing { ms }),
             GroupInput::AwaitToken { ms } => self.step(Input::AwaitToken { ms }),
             GroupInput::Warning(warning) => {
+                log_lines::refused_heartbeat(&warning);
                 self.step(Input::Incident(Incident::Membership(warning)))
             }
             GroupInput::Info { kind, peer, text, is_warning } => {

@@ -8,7 +8,6 @@ use std::io;
 use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
@@ -24,8 +23,8 @@ use exec::files::{self, FileOptions, Owner};
 use exec::log::Setup;
 use exec::pacemaker::{Settings as HostSettings, StartState};
 use membership::heartbeat::{self, LinkError};
+use membership::key_change::Keys;
 use membership::raft::log_store::{LogStore, Recovered};
-use membership::seal::AuthKey;
 use model::group::LinkId;
 use model::{BootId, Incarnation, NodeName, Paths};
 
@@ -53,6 +52,7 @@ use super::existing_cib::{self, ExistingCib};
 use super::fence_agents::FenceAgents;
 use super::fencing_file::FencingFile;
 use super::heartbeats::Heartbeats;
+use super::key_socket::{self, ClusterKeys, KeyRequest};
 use super::liveness_checks::LivenessChecks;
 use super::marker;
 use super::move_over::{self, PendingTickets};
@@ -67,7 +67,6 @@ use super::sbd_report::SbdClient;
 use super::scheduler::Scheduler;
 use super::ticket_files::TicketFiles;
 use super::tools;
-use super::trust::Trust;
 
 /// The capacity of each input queue. The event loop handles thousands of inputs per second.
 const INBOX_MAX: usize = 4096;
@@ -212,7 +211,7 @@ struct Started {
 struct Host {
     conf: Conf,
     me: NodeEntry,
-    authkey: Vec<u8>,
+    keys: Keys,
     boot: BootId,
     salt: u64,
 }
@@ -222,9 +221,8 @@ impl Host {
         let conf = read_conf(&paths.corosync_conf())?;
         log_warnings(&conf);
         let me = local_node(&conf, &paths.corosync_conf())?.clone();
-        let authkey = heartbeat::cluster_key(&conf, &paths.corosync_authkey())
-            .map_err(|e| fatal(model::with_causes(&e)))?;
-        if heartbeat::is_other_than_default(&authkey, &paths.corosync_authkey()) {
+        let keys = heartbeat::read_keys(&conf, paths).map_err(|e| fatal(model::with_causes(&e)))?;
+        if heartbeat::is_other_than_default(&keys.current.0, &paths.corosync_authkey()) {
             tracing::warn!(
                 "the key that corosync.conf names differs from {}, which nodes with the first \
              version of Systole use; upgrade all nodes, or make both keys equal",
@@ -234,7 +232,7 @@ impl Host {
         let boot = exec::boot_id(&paths.boot_id())
             .map_err(|e| fatal(format!("cannot read the boot ID: {e}")))?;
         let salt = random_u64()?;
-        Ok(Self { conf, me, authkey, boot, salt })
+        Ok(Self { conf, me, keys, boot, salt })
     }
 }
 
@@ -298,6 +296,7 @@ impl Stored {
 struct Links {
     heartbeats: Heartbeats,
     peers: (Peers, mpsc::Receiver<PeerInput>),
+    keys: ClusterKeys,
     host_name: NodeName,
     /// This node's address on its first link, which the lock manager uses.
     first_address: Option<IpAddr>,
@@ -306,8 +305,13 @@ struct Links {
 }
 
 impl Links {
-    async fn start(paths: &Paths, host: &Host, stored: &Stored) -> Result<Self, Fatal> {
-        let Host { conf, me, authkey, boot, salt: _ } = host;
+    async fn start(
+        paths: &Paths,
+        host: &Host,
+        stored: &Stored,
+        key_requests: mpsc::Receiver<KeyRequest>,
+    ) -> Result<Self, Fatal> {
+        let Host { conf, me, keys, boot, salt: _ } = host;
         let incarnation = stored.incarnation;
         let (addresses, unresolved) = heartbeat::resolve(conf);
         let own_addresses: Vec<SocketAddr> =
@@ -327,15 +331,11 @@ impl Links {
                 .and_then(|text| text.trim().parse().ok())
                 .unwrap_or(0),
         };
-        let key = AuthKey::new(authkey, &cluster_name(conf))
-            .map_err(|e| fatal(model::with_causes(&e)))?;
+        let keys = ClusterKeys::new(keys.clone(), conf, me.id, key_requests);
+        let (keyring, trust) = keys.credentials().map_err(|e| fatal(model::with_causes(&e)))?;
         let host_name: NodeName = host_name().into();
-        let heartbeats = Heartbeats::start(identity, conf.clone(), key, host_name.clone())
+        let heartbeats = Heartbeats::start(identity, conf.clone(), keyring, host_name.clone())
             .await
-            .map_err(|e| fatal(model::with_causes(&e)))?;
-        // Bind the peer certificates to the cluster name, as the heartbeats do with their key. Unlike
-        // the cluster's UUID, the name cannot change while the cluster runs.
-        let trust = Trust::new(authkey, &cluster_name(conf), me.id)
             .map_err(|e| fatal(model::with_causes(&e)))?;
         let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
         let hello = wire::peer::Hello {
@@ -343,12 +343,13 @@ impl Links {
             incarnation: incarnation.0,
             version: env!("CARGO_PKG_VERSION").to_owned(),
         };
-        let mut peers = Peers::start(hello, Arc::new(trust), listeners, peer_sender)
+        let mut peers = Peers::start(hello, trust, listeners, peer_sender)
             .map_err(|e| fatal(format!("cannot listen for other nodes: {e}")))?;
         peers.configure(&peer_addresses(conf, me.id, &addresses));
         Ok(Self {
             heartbeats,
             peers: (peers, peer_inputs),
+            keys,
             host_name,
             first_address,
             is_restarting,
@@ -452,10 +453,12 @@ fn settings(
 async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Started, Fatal> {
     make_directories(paths)?;
     let lock = lock(&paths.run_dir().join("node.lock"))?;
+    let socket = heartbeat::key_socket(paths);
+    let key_requests = key_socket::listen(&socket).map_err(|e| cannot_listen(&socket, &e))?;
     let host = Host::read(paths)?;
     restrict_permissions(paths);
     let mut stored = Stored::open(paths, host.boot)?;
-    let links = Links::start(paths, &host, &stored).await?;
+    let links = Links::start(paths, &host, &stored, key_requests).await?;
     let inherited = Inherited::read(paths, &host, &stored)?;
     let ticket_files = TicketFiles::new(paths);
     let saved_tickets = ticket_files.read();
@@ -511,7 +514,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
         core.handle(clock.now(), Input::Remote(input), &mut first);
     }
     let components = Components {
-        network: Network::new(me.id, &conf, paths, links.heartbeats, links.peers),
+        network: Network::new(me.id, &conf, paths, links.heartbeats, links.peers, links.keys),
         storage,
         executor,
         dlm,

@@ -4,12 +4,22 @@
 //! names the node they connected to. The validity period is very wide, so a wrong clock cannot lock
 //! a node out.
 //!
+//! During a key change, a node trusts the CA of each key that it accepts.
+//!
 //! A cluster therefore needs no second secret. pcsd has its own certificates, because it runs
 //! before a cluster exists.
 
+use std::sync::Arc;
+
+use membership::key_change::Keys;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use ring::hkdf;
-use tonic::transport::{Certificate, ClientTlsConfig, Identity, ServerTlsConfig};
+use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::ClientCertVerifier;
+use rustls::{RootCertStore, ServerConfig};
+use tokio_rustls::TlsAcceptor;
+use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
 use model::NodeId;
 
@@ -18,12 +28,14 @@ const ED25519_PKCS8_HEAD: [u8; 16] = [
     0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20,
 ];
 
-/// This node's certificate and the CA used to verify peers.
+/// This node's certificate and the CAs used to verify peers.
 pub(crate) struct Trust {
     cluster: String,
     ca_pem: String,
     certificate_pem: String,
     key_pem: String,
+    clients: Arc<dyn ClientCertVerifier>,
+    server: Arc<ServerConfig>,
 }
 
 impl std::fmt::Debug for Trust {
@@ -39,36 +51,61 @@ pub(crate) enum TrustError {
     Derive,
     #[error("failed to create this node's certificate")]
     Certificate(#[from] rcgen::Error),
+    #[error("failed to set up TLS for other nodes")]
+    Tls(#[from] rustls::Error),
+    #[error("failed to set up the check of other nodes' certificates")]
+    Verifier(#[from] rustls::server::VerifierBuilderError),
 }
 
 impl Trust {
-    /// Derives the CA from the authkey and issues a certificate for `me`.
+    /// Derives a CA from each accepted key, and issues a certificate for `me` with the current one.
     ///
     /// The name `cluster` distinguishes clusters that share an authkey.
-    pub(crate) fn new(authkey: &[u8], cluster: &str, me: NodeId) -> Result<Self, TrustError> {
-        let ca_key = derived_key(authkey, cluster)?;
+    pub(crate) fn new(keys: &Keys, cluster: &str, me: NodeId) -> Result<Self, TrustError> {
         let mut ca = CertificateParams::new(Vec::<String>::new())?;
         ca.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         ca.key_usages = vec![KeyUsagePurpose::KeyCertSign];
         ca.distinguished_name.push(DnType::CommonName, format!("Systole peers of {cluster}"));
-        let ca_pem = ca.self_signed(&ca_key)?.pem();
-        let issuer = Issuer::new(ca, ca_key);
+        let (mut ca_pem, mut roots) = (String::new(), RootCertStore::empty());
+        for authkey in keys.accepted() {
+            let root = ca.self_signed(&derived_key(&authkey.0, cluster)?)?;
+            ca_pem.push_str(&root.pem());
+            roots.add(root.der().clone())?;
+        }
+        let issuer = Issuer::new(ca, derived_key(&keys.current.0, cluster)?);
         let key = KeyPair::generate()?;
         let certificate =
             CertificateParams::new(vec![peer_name(cluster, me)])?.signed_by(&key, &issuer)?;
+        let provider = exec::tls::provider();
+        let clients =
+            WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider))
+                .build()?;
+        let private = PrivatePkcs8KeyDer::from(key.serialize_der());
+        let mut server = ServerConfig::builder_with_provider(provider)
+            .with_safe_default_protocol_versions()?
+            .with_client_cert_verifier(Arc::clone(&clients))
+            .with_single_cert(vec![certificate.der().clone()], private.into())?;
+        server.alpn_protocols.push(b"h2".to_vec());
         Ok(Self {
             cluster: cluster.to_owned(),
             ca_pem,
             certificate_pem: certificate.pem(),
             key_pem: key.serialize_pem(),
+            clients,
+            server: Arc::new(server),
         })
     }
 
-    /// Returns the server's TLS configuration, which requires a client certificate from the CA.
-    pub(crate) fn server(&self) -> ServerTlsConfig {
-        ServerTlsConfig::new()
-            .identity(Identity::from_pem(&self.certificate_pem, &self.key_pem))
-            .client_ca_root(Certificate::from_pem(&self.ca_pem))
+    /// Returns the server's end of TLS, which requires a client certificate from one of the CAs.
+    pub(crate) fn server(&self) -> TlsAcceptor {
+        Arc::clone(&self.server).into()
+    }
+
+    /// Returns `true` if the certificates with which a client has connected are still trusted.
+    pub(crate) fn accepts(&self, chain: &[CertificateDer<'_>]) -> bool {
+        chain.split_first().is_some_and(|(own, others)| {
+            self.clients.verify_client_cert(own, others, UnixTime::now()).is_ok()
+        })
     }
 
     /// Returns the client's TLS configuration, which requires the server to identify as `peer`.
@@ -104,6 +141,7 @@ fn derived_key(authkey: &[u8], cluster: &str) -> Result<KeyPair, TrustError> {
 #[cfg(test)]
 mod tests {
     use super::{Trust, derived_key};
+    use membership::key_change::{Key, Keys};
     use model::NodeId;
 
     #[test]
@@ -112,6 +150,7 @@ mod tests {
         assert_eq!(key(b"secret", "c"), key(b"secret", "c"));
         assert_ne!(key(b"secret", "c"), key(b"secret", "d"));
         assert_ne!(key(b"secret", "c"), key(b"other", "c"));
-        assert!(Trust::new(b"secret", "my cluster!", NodeId(1)).is_ok());
+        let keys = Keys { current: Key(b"secret".to_vec()), ..Keys::default() };
+        assert!(Trust::new(&keys, "my cluster!", NodeId(1)).is_ok());
     }
 }

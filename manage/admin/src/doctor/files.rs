@@ -6,8 +6,14 @@ use status::text;
 
 use super::facts::{Facts, HostReport};
 
+const SYNC_KEY: [&str; 4] = ["pcs", "cluster", "authkey", "sync"];
+
 pub(super) fn check(facts: &Facts) -> Vec<Problem> {
-    [keys(facts), corosync_confs(facts)].concat()
+    [
+        unfinished_key_change(facts).map_or_else(|| keys(facts), |one| vec![one]),
+        corosync_confs(facts),
+    ]
+    .concat()
 }
 
 /// The result of comparing the hosts' copies of a file with the most common copy.
@@ -39,6 +45,19 @@ fn warning(kind: ProblemKind, node: &str, message: Text, remedy: Remedy) -> Prob
         .with_remedy(remedy)
 }
 
+/// Reports the hosts that accept several keys. Their key files may differ without harm.
+fn unfinished_key_change(facts: &Facts) -> Option<Problem> {
+    let hosts = facts.reports().filter(|(_, host)| host.facts.is_changing_key);
+    let hosts: Vec<&str> = hosts.map(|(name, _)| name).collect();
+    let first = *hosts.first()?;
+    let message = text!(
+        "a change of the cluster key is unfinished, so the old key is still accepted on {hosts}",
+        hosts = Text::list(hosts.iter().copied().map(Text::node))
+    );
+    let remedy = Remedy::run("Finish it", SYNC_KEY).on_node(first);
+    Some(warning(ProblemKind::KeyChangeUnfinished, first, message, remedy))
+}
+
 fn keys(facts: &Facts) -> Vec<Problem> {
     let readable =
         compare(facts, |host| host.facts.key_digest.as_deref().filter(|d| !d.is_empty()), |_| 0);
@@ -55,10 +74,8 @@ fn keys(facts: &Facts) -> Vec<Problem> {
             name = Text::node(name),
             state
         );
-        // Advise copying the file by hand, because `pcs cluster authkey` works only on a stopped
-        // cluster.
-        let advice = format!("Copy /etc/corosync/authkey from {good} to {name}, with mode 0400");
-        warning(ProblemKind::KeyFileDiffers, name, message, Remedy::manual(advice))
+        let remedy = Remedy::run(format!("Send the key to {name}"), SYNC_KEY).on_node(good);
+        warning(ProblemKind::KeyFileDiffers, name, message, remedy)
     };
     different.chain(missing).map(problem).collect()
 }

@@ -537,6 +537,7 @@ fn a_finding_about_hosts_or_votes_names_its_cause() {
     odd.info.membership.nodes.pop();
     for (facts, expected) in [
         (other_key, "differs from that on"),
+        (with_host(|host| host.facts.is_changing_key = true), "old key is still accepted on ser2"),
         (unchecked, "the hosts were not checked, because only root can query them"),
         (pair, "both have quorum, and only fencing decides"),
         (odd, "a quorum device with ffsplit has no effect"),

@@ -108,6 +108,8 @@ pub enum HostsError {
     Device(#[from] DeviceError),
     #[error(transparent)]
     Lockspace(#[from] LockspaceError),
+    #[error(transparent)]
+    Key(#[from] super::KeyChangeError),
     /// These hosts could not be reached before a change. Nothing was changed.
     #[error("{}", self.sentences())]
     Unreachable(BTreeMap<String, PcsdError>),

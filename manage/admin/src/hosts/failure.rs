@@ -152,7 +152,6 @@ impl fmt::Display for LocalAction {
 pub enum OfflineChange {
     RenameCluster,
     RenameNode,
-    ReplaceKey,
 }
 
 impl fmt::Display for OfflineChange {
@@ -160,7 +159,6 @@ impl fmt::Display for OfflineChange {
         f.write_str(match self {
             Self::RenameCluster => "rename the cluster",
             Self::RenameNode => "rename a node of the cluster",
-            Self::ReplaceKey => "change the key of the cluster",
         })
     }
 }

@@ -11,11 +11,10 @@ use pcs::cluster::protocol::{
     BoothFiles, DisksToOpen, FileKind, FileRequest, FilesResponse, KnownHostsChange, Request,
 };
 
-use super::error::KEY_LENGTHS;
 use super::requests::names;
 use super::{
-    FailureCause, Fields, HostAction, HostFailure, HostProgress, HostsError, Offline,
-    OfflineChange, RemoteHost, peers, run, to_json,
+    FailureCause, Fields, HostAction, HostFailure, HostProgress, HostsError, Offline, RemoteHost,
+    peers, run, to_json,
 };
 use crate::{Result, Session};
 
@@ -23,16 +22,6 @@ use crate::{Result, Session};
 const DESTROY_TIMEOUT: Duration = Duration::from_secs(180);
 
 impl Session {
-    /// Replaces the key of the stopped cluster on all nodes.
-    pub fn replace_key(&self, key: Vec<u8>, offline: Offline) -> Result {
-        if !KEY_LENGTHS.contains(&key.len()) {
-            return Err(HostsError::KeyLength { length: key.len() }.into());
-        }
-        self.require_stopped(OfflineChange::ReplaceKey)?;
-        let peers = self.reachable(self.host().cluster_peers()?, offline)?;
-        Ok(self.write_files(&peers, &[(FileKind::CorosyncAuthkey, key)])?)
-    }
-
     /// Writes a booth configuration and its key on the given hosts.
     pub(crate) fn send_booth_files(&self, peers: &[RemoteHost], files: &BoothFiles) -> Result {
         let fields = vec![("data_json", to_json(files)?)];

@@ -9,6 +9,7 @@ mod arbitrators;
 mod auth;
 mod auth_error;
 mod checks;
+mod cluster_key;
 mod conf;
 mod device;
 mod disks;
@@ -39,6 +40,7 @@ pub use auth::AuthRequest;
 pub use auth_error::{AuthError, AuthFailure};
 pub use client::hosts::node_names;
 pub use client::peers::{Fields, PcsdError, RemoteHost};
+pub use cluster_key::{KeyChangeError, KeyProgress};
 pub use conf::ConfChange;
 pub use device::{
     DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,

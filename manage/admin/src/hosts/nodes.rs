@@ -348,6 +348,7 @@ impl Session {
 
     /// Reads the cluster's keys from this host.
     fn cluster_keys(&self) -> Result<Vec<(FileKind, Vec<u8>)>, HostsError> {
+        self.require_one_key()?;
         let paths = &self.host().paths;
         let files = [
             (FileKind::CorosyncAuthkey, paths.corosync_authkey()),

@@ -170,6 +170,7 @@ pub enum HostProgress {
     DisablingSbd,
     RestartRequired,
     Device(DeviceProgress),
+    Key(super::KeyProgress),
 }
 
 impl fmt::Display for HostProgress {
@@ -348,6 +349,7 @@ impl fmt::Display for HostProgress {
                 quoted(nodes)
             ),
             Self::Device(progress) => progress.fmt(f),
+            Self::Key(progress) => progress.fmt(f),
             Self::SendingSbdConf => f.write_str("Distributing SBD config..."),
             Self::EnablingSbd => f.write_str("Enabling sbd..."),
             Self::DisablingSbd => f.write_str("Disabling sbd..."),

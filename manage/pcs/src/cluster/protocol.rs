@@ -88,6 +88,10 @@ requests! {
     PutFile = "put_file" needs Full;
     /// Removes cluster files.
     RemoveFile = "remove_file" needs Full;
+    /// Returns the state of the host's cluster keys, without the keys. Systole extension.
+    KeyState = "key_state" needs Full;
+    /// Takes one step of a change of the cluster key. Systole extension.
+    ChangeKey = "change_key" needs Full;
     /// Adds and removes known hosts.
     KnownHostsChange = "known_hosts_change" needs Full;
     /// Returns the votes and the quorum state.
@@ -322,6 +326,9 @@ pub struct HostFacts {
     /// this field.
     #[serde(default)]
     pub key_digest: Option<String>,
+    /// `true` if the host accepts several cluster keys, because a change is unfinished.
+    #[serde(default)]
+    pub is_changing_key: bool,
     /// The recurring operations that have come close to their timeouts.
     #[serde(default)]
     pub slow_operations: Vec<status::durations::RecurringOperation>,

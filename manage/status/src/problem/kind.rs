@@ -217,6 +217,8 @@ pub enum ProblemKind {
     AgentMissing,
     /// The key files of the hosts differ.
     KeyFileDiffers,
+    /// A change of the cluster key was interrupted, so the old key is still accepted.
+    KeyChangeUnfinished,
     /// The corosync.conf files of the hosts differ.
     CorosyncConfDiffers,
     /// A remote or guest node has the name of a cluster node, and is not used.

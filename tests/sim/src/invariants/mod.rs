@@ -12,6 +12,7 @@ pub(crate) mod health;
 pub(crate) mod healthy_node;
 pub(crate) mod judges;
 pub(crate) mod kept_writes;
+pub(crate) mod keys;
 pub(crate) mod lockspaces;
 pub(crate) mod maintenance;
 pub(crate) mod migrations;

@@ -6,6 +6,7 @@ pub(crate) mod cluster_restart;
 pub(crate) mod device;
 pub(crate) mod dlm;
 pub(crate) mod interruption;
+pub(crate) mod key_change;
 pub(crate) mod partitions;
 pub(crate) mod recovery;
 pub(crate) mod remotes;

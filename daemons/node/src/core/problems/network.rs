@@ -238,21 +238,21 @@ impl NodeCore {
             None => ("the correctly configured node", "the other node"),
         };
         let restart = format!("then restart the cluster on {to}");
-        let (kind, setting, advice) = match why {
-            Unreadable::WrongKey => (
-                ProblemKind::KeyMismatch,
-                "cluster key",
-                format!("Copy /etc/corosync/authkey from {from} to {to}, {restart}"),
-            ),
+        let (kind, setting, remedy) = match why {
+            Unreadable::WrongKey => {
+                (ProblemKind::KeyMismatch, "cluster key", sync_key(source.as_deref(), odd))
+            }
             Unreadable::OtherCluster => (
                 ProblemKind::ClusterNameMismatch,
                 "cluster_name",
-                format!("Copy /etc/corosync/corosync.conf from {from} to {to}, {restart}"),
+                Remedy::manual(format!(
+                    "Copy /etc/corosync/corosync.conf from {from} to {to}, {restart}"
+                )),
             ),
             Unreadable::OtherVersion => (
                 ProblemKind::VersionMismatch,
                 "heartbeat format",
-                "Install the same version of Systole on all nodes".to_owned(),
+                Remedy::manual("Install the same version of Systole on all nodes"),
             ),
         };
         if others.is_empty() {
@@ -264,7 +264,16 @@ impl NodeCore {
             setting,
             others = Text::list(others.iter().map(Text::node))
         );
-        Some(node_warning(kind, odd, message).with_remedy(Remedy::manual(advice)))
+        Some(node_warning(kind, odd, message).with_remedy(remedy))
+    }
+}
+
+/// Returns the remedy for the node `odd`, which lacks the key that `source` has.
+fn sync_key(source: Option<&str>, odd: &str) -> Remedy {
+    let command = ["pcs", "cluster", "authkey", "sync"];
+    match source {
+        Some(source) => Remedy::run(format!("Send the key to {odd}"), command).on_node(source),
+        None => Remedy::run("Send the key from the node that has the current one", command),
     }
 }
 

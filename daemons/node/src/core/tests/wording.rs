@@ -59,7 +59,10 @@ fn a_fault_of_the_host_names_its_cause_and_its_remedy() {
     };
     observe(&mut cluster, me, &facts);
     for parts in [
-        ["n4 has a different cluster key than n1, n2 and n3", "authkey from n1 to n4"],
+        [
+            "n4 has a different cluster key than n1, n2 and n3",
+            "n4 (on n1): pcs cluster authkey sync",
+        ],
         ["n4 has a different cluster_name than", "corosync.conf from n1 to n4"],
         ["link 0 of n3 (node3.example) is down", "corosync-cfgtool -s"],
         ["is down; heartbeats use another link", "Check its cable"],

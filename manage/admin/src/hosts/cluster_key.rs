@@ -1,0 +1,247 @@
+//! Replaces the cluster key, and gives it to nodes that have missed a change.
+//!
+//! [`membership::key_change`] decides. This module sends its steps to the pcsd of each host.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use membership::heartbeat::{self, KeyError};
+use membership::key_change::{Change, HostState, Key, Keys, Phase, Refusal, Survey};
+use model::NodeId;
+use model::feature::Feature;
+use pcs::cluster::protocol::{FileKind, Request};
+use pcs::text::quoted;
+
+use super::error::KEY_LENGTHS;
+use super::requests::names;
+use super::{
+    Fields, HostFailure, HostProgress, HostsError, Offline, RemoteHost, fill_random, run, to_json,
+};
+use crate::{Error, Result, Session};
+
+/// The command that gives all nodes the key of the node where it is typed.
+const SYNC: &str = "pcs cluster authkey sync";
+
+/// The ways out of a refusal to leave nodes out.
+const INCLUDE: &str = "The key was not changed. Start pcsd there, or remove the node";
+
+/// An error of a key change.
+#[derive(Debug, thiserror::Error)]
+pub enum KeyChangeError {
+    #[error(transparent)]
+    Read(#[from] KeyError),
+    #[error(
+        "The cluster may be running on '{node}', whose pcsd does not respond, and a new key would \
+         cut it off. The key was not changed. Start pcsd there, or wait until the node is fenced"
+    )]
+    MayRun { node: String },
+    #[error(
+        "{} can be left out only if most nodes respond, or a half that has quorum. {INCLUDE}",
+        quoted(absent)
+    )]
+    TooFewHosts { absent: Vec<String> },
+    #[error(
+        "{} cannot be left out: with wait_for_all=0 or no-quorum-policy=ignore, a node that boots \
+         with the old key may serve by itself. {INCLUDE}",
+        quoted(absent)
+    )]
+    ServesAlone { absent: Vec<String> },
+    #[error(
+        "The key of a running cluster can change only with this version of Systole on all nodes. \
+         Upgrade {}, or stop the cluster and run 'pcs cluster authkey corosync'",
+        quoted(nodes)
+    )]
+    Outdated { nodes: Vec<String> },
+    #[error("This node does not have the current key. Run '{SYNC}' on '{node}'")]
+    NewerKeyOn { node: String },
+    #[error("This host is not a node of the cluster, or its pcsd does not respond")]
+    NoLocalNode,
+    /// A host has failed a step.
+    #[error(
+        "{}\nThe change of the key is unfinished, and the old key may still be accepted. The nodes \
+         that took part still hear each other. Correct the error and repeat the command",
+        failures.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
+    )]
+    Unfinished { failures: Vec<HostFailure> },
+    #[error("A change of the cluster key is unfinished. Finish it first with '{SYNC}'")]
+    InProgress,
+}
+
+impl From<KeyChangeError> for Error {
+    fn from(error: KeyChangeError) -> Self {
+        HostsError::from(error).into()
+    }
+}
+
+/// A progress message of a key change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum KeyProgress {
+    /// All `hosts` have confirmed a phase.
+    Confirmed { phase: Phase, hosts: Vec<String> },
+    /// The node was not reached. `is_new` is `true` if it cannot have the key.
+    LeftOut { node: String, is_new: bool },
+}
+
+impl fmt::Display for KeyProgress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Confirmed { phase, hosts } => {
+                let state = match phase {
+                    Phase::Accept => "the key is accepted",
+                    Phase::Switch => "the key is in use",
+                    Phase::Finish => "all other keys are refused",
+                };
+                write!(f, "{}: {state}", hosts.join(", "))
+            }
+            Self::LeftOut { node, is_new } => {
+                let state = if *is_new { "does not have" } else { "may not have" };
+                write!(
+                    f,
+                    "Warning: {node} {state} the key, and cannot join without it. When it is \
+                     back, run '{SYNC}' here"
+                )
+            }
+        }
+    }
+}
+
+/// The nodes of corosync.conf, and those among them whose pcsd responds.
+struct Nodes {
+    names: BTreeMap<NodeId, String>,
+    reached: Vec<RemoteHost>,
+}
+
+impl Nodes {
+    fn is_reached(&self, name: &str) -> bool {
+        self.reached.iter().any(|host| host.name == name)
+    }
+
+    fn absent(&self) -> Vec<String> {
+        self.names.values().filter(|name| !self.is_reached(name)).cloned().collect()
+    }
+
+    fn explain(&self, refusal: Refusal) -> KeyChangeError {
+        let name = |node| self.names.get(&node).cloned().unwrap_or_default();
+        match refusal {
+            Refusal::MayRun(node) => KeyChangeError::MayRun { node: name(node) },
+            Refusal::TooFewHosts => KeyChangeError::TooFewHosts { absent: self.absent() },
+            Refusal::ServesAlone => KeyChangeError::ServesAlone { absent: self.absent() },
+            Refusal::NewerKeyOn(node) => KeyChangeError::NewerKeyOn { node: name(node) },
+        }
+    }
+}
+
+impl Session {
+    /// Replaces the cluster key on all nodes. A running cluster keeps running.
+    pub fn replace_key(&self, key: Vec<u8>, offline: Offline) -> Result {
+        if !KEY_LENGTHS.contains(&key.len()) {
+            return Err(HostsError::KeyLength { length: key.len() }.into());
+        }
+        let nodes = self.key_holders(offline)?;
+        let (running, _unknown) = self.running_nodes(&nodes.reached)?;
+        if running.is_empty() {
+            // Older versions support this, too.
+            self.write_files(&nodes.reached, &[(FileKind::CorosyncAuthkey, key)])?;
+        } else {
+            let change = Change::begin(&self.survey_keys(&nodes)?, Key(key), nonce()?);
+            self.change_key(&nodes, change.map_err(|refusal| nodes.explain(refusal))?)?;
+        }
+        self.name_left_out(&nodes, true);
+        Ok(())
+    }
+
+    /// Gives all nodes the newest key of this node, and so also finishes an interrupted change.
+    pub fn sync_key(&self, offline: Offline) -> Result {
+        let keys = self.local_keys()?;
+        let nodes = self.key_holders(offline)?;
+        let survey = self.survey_keys(&nodes)?;
+        // The rules need only the rank of this host, which is the same for all hosts in its state.
+        let own = keys.state(None);
+        let is_like_own =
+            |host: &HostState| (host.current, host.last_change) == (own.current, own.last_change);
+        let alike = survey.hosts.iter().filter(|(_, host)| is_like_own(host));
+        let source = alike.max_by_key(|(_, host)| host.is_quorate());
+        let (source, _) = source.ok_or(KeyChangeError::NoLocalNode)?;
+        let change = Change::sync(&survey, *source, &keys, nonce()?);
+        self.change_key(&nodes, change.map_err(|refusal| nodes.explain(refusal))?)?;
+        self.name_left_out(&nodes, false);
+        Ok(())
+    }
+
+    /// Fails if this host accepts several keys, because a new node would get only one of them.
+    pub(super) fn require_one_key(&self) -> Result<(), HostsError> {
+        let record = heartbeat::read_change_record(&self.host().paths);
+        match record.map_err(KeyChangeError::from)?.keys.len() {
+            0 | 1 => Ok(()),
+            _ => Err(KeyChangeError::InProgress.into()),
+        }
+    }
+
+    fn local_keys(&self) -> Result<Keys> {
+        let keys = heartbeat::read_keys(&self.host().corosync_conf()?, &self.host().paths);
+        Ok(keys.map_err(KeyChangeError::from)?)
+    }
+
+    fn key_holders(&self, offline: Offline) -> Result<Nodes> {
+        let conf = self.host().corosync_conf()?;
+        let names = conf.nodes.values().map(|node| (node.id, node.name.to_string())).collect();
+        Ok(Nodes { names, reached: self.reachable(self.host().cluster_peers()?, offline)? })
+    }
+
+    fn survey_keys(&self, nodes: &Nodes) -> Result<Survey> {
+        let outdated = self.nodes_without_feature(&nodes.reached, Feature::KeyChanges)?;
+        if !outdated.is_empty() {
+            return Err(KeyChangeError::Outdated { nodes: outdated }.into());
+        }
+        let (host, request) = (self.host(), Request::KeyState);
+        let mut responses =
+            host.request_all(&nodes.reached, request, &Fields::new(), host.timeout())?;
+        let (mut survey, mut failures) = (Survey::default(), Vec::new());
+        for (node, name) in &nodes.names {
+            match responses.remove(name).map(|response| HostFailure::parse(name, response)) {
+                Some(Ok(state)) => survey.hosts.extend([(*node, state)]),
+                Some(Err(failure)) => failures.push(failure),
+                None => survey.absent.extend([*node]),
+            }
+        }
+        if failures.is_empty() { Ok(survey) } else { Err(HostsError::Requests(failures).into()) }
+    }
+
+    fn change_key(&self, nodes: &Nodes, mut change: Change) -> Result {
+        self.require_real_run()?;
+        let (host, request) = (self.host(), Request::ChangeKey);
+        while let Some(phase) = change.phase() {
+            run(async { tokio::time::sleep(Duration::from_millis(phase.delay_ms())).await })?;
+            let fields = vec![("data_json", to_json(&change.step())?)];
+            let mut responses =
+                host.request_all(&nodes.reached, request, &fields, host.timeout())?;
+            let mut failures = Vec::new();
+            for (node, name) in &nodes.names {
+                match responses.remove(name) {
+                    Some(Ok(_)) => change.confirm(*node),
+                    Some(Err(error)) => failures.push(HostFailure::of_request(name, error)),
+                    None => {}
+                }
+            }
+            if change.phase() == Some(phase) {
+                return Err(KeyChangeError::Unfinished { failures }.into());
+            }
+            let hosts = names(&nodes.reached);
+            self.notify(HostProgress::Key(KeyProgress::Confirmed { phase, hosts }));
+        }
+        Ok(())
+    }
+
+    fn name_left_out(&self, nodes: &Nodes, is_new: bool) {
+        for node in nodes.absent() {
+            self.notify(HostProgress::Key(KeyProgress::LeftOut { node, is_new }));
+        }
+    }
+}
+
+fn nonce() -> Result<u64, HostsError> {
+    let mut bytes = [0; 8];
+    fill_random(&mut bytes)?;
+    Ok(u64::from_be_bytes(bytes))
+}

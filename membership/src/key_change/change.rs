@@ -1,0 +1,177 @@
+//! The decisions of the command: whether a change may begin, and which step is due.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::NodeId;
+use serde::{Deserialize, Serialize};
+
+use super::{ChangeId, Fingerprint, Key, Keys, Step};
+
+/// The time between the last switch and the end of the old keys. Heartbeats with an old key arrive
+/// meanwhile, and the connections are renewed.
+const DRAIN_MS: u64 = 1_000;
+
+/// The facts about the cluster that a running node daemon contributes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DaemonState {
+    pub is_quorate: bool,
+    /// `true` if a node that boots without the others may start resources or fence them.
+    pub serves_alone: bool,
+    /// The members, the nodes that are heard, and the lost nodes that await their fencing.
+    pub may_run: BTreeSet<NodeId>,
+}
+
+/// The state of one host before a change.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HostState {
+    pub last_change: ChangeId,
+    /// The key with which the host sends, according to its files.
+    pub current: Fingerprint,
+    pub is_changing: bool,
+    /// `None` if the cluster is stopped on the host.
+    pub daemon: Option<DaemonState>,
+}
+
+impl HostState {
+    /// Returns `true` if the cluster runs on the host and has quorum there.
+    pub fn is_quorate(&self) -> bool {
+        self.daemon.as_ref().is_some_and(|daemon| daemon.is_quorate)
+    }
+
+    /// Returns a value that is greater for a host whose key is more likely the cluster's.
+    fn rank(&self) -> (bool, u64) {
+        (self.is_quorate(), self.last_change.number)
+    }
+}
+
+/// The nodes of corosync.conf, divided by whether their pcsd responds.
+#[derive(Clone, Debug, Default)]
+pub struct Survey {
+    pub hosts: BTreeMap<NodeId, HostState>,
+    pub absent: BTreeSet<NodeId>,
+}
+
+/// The reason why a change may not begin.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Refusal {
+    /// This absent node may be running.
+    MayRun(NodeId),
+    /// The hosts are neither a majority nor a half with quorum, so the absent nodes could form the
+    /// cluster.
+    TooFewHosts,
+    /// An absent node would serve by itself after a boot with the old key.
+    ServesAlone,
+    /// This host has a more recent key than the one that is to be distributed.
+    NewerKeyOn(NodeId),
+}
+
+/// The step that the hosts have yet to confirm.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Phase {
+    Accept,
+    Switch,
+    Finish,
+}
+
+impl Phase {
+    /// Returns the time to wait before the first request of this phase.
+    pub fn delay_ms(self) -> u64 {
+        match self {
+            Self::Accept | Self::Switch => 0,
+            Self::Finish => DRAIN_MS,
+        }
+    }
+}
+
+/// A change in progress. The caller sends [`Self::step`] to the pending hosts, and abandons the change
+/// if one of them fails.
+#[derive(Clone, Debug)]
+pub struct Change {
+    id: ChangeId,
+    key: Key,
+    hosts: BTreeSet<NodeId>,
+    phase: Phase,
+    pending: BTreeSet<NodeId>,
+}
+
+impl Change {
+    /// Begins a change to `key`. `nonce` is a random number.
+    ///
+    /// # Errors
+    /// Returns a refusal if the absent nodes cannot be left with their key.
+    pub fn begin(survey: &Survey, key: Key, nonce: u64) -> Result<Self, Refusal> {
+        check_absent(survey, key.fingerprint())?;
+        let last = survey.hosts.values().map(|host| host.last_change.number).max();
+        let id = ChangeId { number: last.unwrap_or(0).saturating_add(1), nonce };
+        let hosts: BTreeSet<NodeId> = survey.hosts.keys().copied().collect();
+        Ok(Self { id, key, pending: hosts.clone(), hosts, phase: Phase::Accept })
+    }
+
+    /// Begins a change to the newest key of the host `source`, which has `keys`.
+    ///
+    /// # Errors
+    /// Like [`Self::begin`]. Also refuses if it is `source` that has missed a change.
+    pub fn sync(survey: &Survey, source: NodeId, keys: &Keys, nonce: u64) -> Result<Self, Refusal> {
+        let own_rank = survey.hosts.get(&source).map(HostState::rank);
+        let is_ahead = |host: &HostState| {
+            Some(host.rank()) > own_rank
+                && keys.accepted().all(|key| key.fingerprint() != host.current)
+        };
+        let ahead = survey.hosts.iter().filter(|(_, host)| is_ahead(host));
+        match ahead.rev().max_by_key(|(_, host)| host.rank()) {
+            Some((node, _)) => Err(Refusal::NewerKeyOn(*node)),
+            None => Self::begin(survey, keys.newest().clone(), nonce),
+        }
+    }
+
+    /// Returns the current phase, or `None` if the change is complete.
+    pub fn phase(&self) -> Option<Phase> {
+        (!self.pending.is_empty()).then_some(self.phase)
+    }
+
+    /// Returns the hosts that have not confirmed the current step.
+    pub fn pending(&self) -> &BTreeSet<NodeId> {
+        &self.pending
+    }
+
+    /// Returns the request of the current phase.
+    pub fn step(&self) -> Step {
+        let id = self.id;
+        match self.phase {
+            Phase::Accept => Step::Accept { id, key: self.key.clone() },
+            Phase::Switch => Step::Switch { id, hosts: self.hosts.clone() },
+            Phase::Finish => Step::Finish { id },
+        }
+    }
+
+    /// Records that the files and the daemon of `host` have taken the current step.
+    pub fn confirm(&mut self, host: NodeId) {
+        self.pending.remove(&host);
+        self.phase = match self.phase {
+            Phase::Accept if self.pending.is_empty() => Phase::Switch,
+            Phase::Switch if self.pending.is_empty() => Phase::Finish,
+            Phase::Accept | Phase::Switch | Phase::Finish => return,
+        };
+        self.pending.clone_from(&self.hosts);
+    }
+}
+
+/// Checks that the absent nodes are off, and can do no harm when they boot without the new `key`.
+fn check_absent(survey: &Survey, key: Fingerprint) -> Result<(), Refusal> {
+    let Survey { hosts, absent } = survey;
+    let daemons = || hosts.values().filter_map(|host| host.daemon.as_ref());
+    if let Some(node) = daemons().flat_map(|daemon| daemon.may_run.intersection(absent)).min() {
+        return Err(Refusal::MayRun(*node));
+    }
+    // If the key is already established, the absent nodes either have it or were left out before.
+    let is_established = hosts.values().any(|host| host.current == key && !host.is_changing);
+    if absent.is_empty() || is_established {
+        Ok(())
+    } else if daemons().any(|daemon| daemon.serves_alone) {
+        Err(Refusal::ServesAlone)
+    } else if absent.len() >= hosts.len() + usize::from(hosts.values().any(HostState::is_quorate)) {
+        Err(Refusal::TooFewHosts)
+    } else {
+        Ok(())
+    }
+}

@@ -1,0 +1,136 @@
+//! Tests of the rules of a key change.
+
+use std::collections::BTreeSet;
+
+use model::NodeId;
+
+use super::*;
+
+fn key(byte: u8) -> Key {
+    Key(vec![byte; KEY_BYTES_MIN])
+}
+
+fn keys(byte: u8) -> Keys {
+    Keys { current: key(byte), record: ChangeRecord::default() }
+}
+
+fn quorate(may_run: &[u32]) -> DaemonState {
+    let may_run = may_run.iter().copied().map(NodeId).collect();
+    DaemonState { is_quorate: true, serves_alone: false, may_run }
+}
+
+/// Describes `hosts` as the nodes 1, 2 and so on, followed by `absent` more nodes.
+fn survey(hosts: &[Keys], daemon: Option<&DaemonState>, absent: usize) -> Survey {
+    let mut ids = (1..).map(NodeId);
+    let hosts = hosts.iter().zip(&mut ids).map(|(keys, id)| (id, keys.state(daemon.cloned())));
+    Survey { hosts: hosts.collect(), absent: ids.take(absent).collect() }
+}
+
+fn index(node: NodeId) -> usize {
+    usize::try_from(node.0).unwrap() - 1
+}
+
+fn complete(mut change: Change, hosts: &mut [Keys]) {
+    while let Some(node) = change.pending().first().copied() {
+        hosts[index(node)] = hosts[index(node)].after(&change.step()).unwrap();
+        change.confirm(node);
+    }
+}
+
+/// Visits every order of the steps of `changes`, and of the beginning of the `waiting` ones.
+fn explore(hosts: &[Keys], changes: &[Change], waiting: &[(u8, u64)], seen: &mut BTreeSet<String>) {
+    if !seen.insert(format!("{hosts:?}{changes:?}{waiting:?}")) {
+        return;
+    }
+    for (sender, receiver) in hosts.iter().flat_map(|one| hosts.iter().map(move |two| (one, two))) {
+        assert!(receiver.accepted().any(|key| *key == sender.current), "{hosts:?} {changes:?}");
+    }
+    let mut repaired = hosts.to_vec();
+    let sync = Change::sync(&survey(hosts, None, 0), NodeId(1), &hosts[0], 0).unwrap();
+    complete(sync, &mut repaired);
+    assert!(repaired.iter().all(|host| host.accepted().eq([hosts[0].newest()])), "{repaired:?}");
+
+    if let Some(((byte, nonce), rest)) = waiting.split_first() {
+        let change = Change::begin(&survey(hosts, None, 0), key(*byte), *nonce).unwrap();
+        explore(hosts, &[changes, &[change]].concat(), rest, seen);
+    }
+    for (at, change) in changes.iter().enumerate() {
+        for node in change.pending() {
+            let Ok(after) = hosts[index(*node)].after(&change.step()) else { continue };
+            let (mut hosts, mut changes) = (hosts.to_vec(), changes.to_vec());
+            hosts[index(*node)] = after;
+            changes[at].confirm(*node);
+            explore(&hosts, &changes, waiting, seen);
+        }
+    }
+}
+
+#[test]
+fn hosts_accept_each_other_in_every_order_of_two_changes_and_a_sync_ends_them() {
+    // The key 1 is the present one, which a sync distributes.
+    for waiting in [[(2, 1), (3, 2)], [(2, 2), (3, 1)], [(2, 1), (1, 2)], [(1, 1), (2, 2)]] {
+        let mut seen = BTreeSet::new();
+        explore(&[keys(1), keys(1)], &[], &waiting, &mut seen);
+        assert!(seen.len() > 50, "{}", seen.len());
+    }
+}
+
+#[test]
+fn a_step_counts_once_in_order_and_only_for_the_last_change() {
+    let id = ChangeId { number: 1, nonce: 5 };
+    let (accept, finish) = (Step::Accept { id, key: key(2) }, Step::Finish { id });
+    let switch = Step::Switch { id, hosts: BTreeSet::new() };
+    assert_eq!(keys(1).after(&switch), Err(StepError::OutOfOrder));
+    assert_eq!(
+        keys(1).after(&Step::Accept { id, key: Key(vec![2; 16]) }),
+        Err(StepError::TooShort)
+    );
+    let accepted = keys(1).after(&accept).unwrap();
+    assert_eq!(accepted.after(&finish), Err(StepError::OutOfOrder));
+    let done = accepted.after(&switch).unwrap().after(&finish).unwrap();
+    assert!(done.accepted().eq([&key(2)]));
+    for step in [&accept, &switch, &finish] {
+        assert_eq!(done.after(step).as_ref(), Ok(&done));
+    }
+    let earlier = Step::Accept { id: ChangeId { nonce: 4, ..id }, key: key(3) };
+    assert_eq!(done.after(&earlier), Err(StepError::Superseded));
+}
+
+#[test]
+fn a_node_is_left_out_only_if_it_is_off_and_cannot_serve_without_the_others() {
+    let refusal = |daemon: Option<&DaemonState>, absent, byte| {
+        Change::begin(&survey(&[keys(1), keys(1)], daemon, absent), key(byte), 0).err()
+    };
+    let sound = quorate(&[1, 2]);
+    assert_eq!(refusal(Some(&sound), 2, 2), None);
+    assert_eq!(refusal(Some(&sound), 3, 2), Some(Refusal::TooFewHosts));
+    assert_eq!(refusal(Some(&quorate(&[1, 2, 3])), 1, 2), Some(Refusal::MayRun(NodeId(3))));
+    let alone = DaemonState { serves_alone: true, ..sound.clone() };
+    assert_eq!(refusal(Some(&alone), 1, 2), Some(Refusal::ServesAlone));
+    assert_eq!(refusal(Some(&alone), 0, 2), None);
+    let inquorate = DaemonState { is_quorate: false, ..sound };
+    assert_eq!(refusal(Some(&inquorate), 1, 2), None);
+    assert_eq!(refusal(Some(&inquorate), 2, 2), Some(Refusal::TooFewHosts));
+    assert_eq!(refusal(Some(&inquorate), 2, 1), None, "the present key cuts nobody off");
+}
+
+#[test]
+fn a_host_does_not_switch_while_it_hears_a_node_that_was_left_out() {
+    let step = Step::Switch { id: ChangeId::default(), hosts: [NodeId(1), NodeId(2)].into() };
+    assert_eq!(step.check(&quorate(&[1, 2])), Ok(()));
+    assert_eq!(step.check(&quorate(&[1, 3])), Err(StepError::WouldCutOff(NodeId(3))));
+}
+
+#[test]
+fn a_host_that_has_missed_a_change_gets_the_key_and_does_not_distribute_its_own() {
+    let mut hosts = [keys(1), keys(1), keys(1)];
+    let change = Change::begin(&survey(&hosts[..2], Some(&quorate(&[])), 1), key(2), 0).unwrap();
+    complete(change, &mut hosts);
+    let all = survey(&hosts, None, 0);
+    let refusal = Change::sync(&all, NodeId(3), &hosts[2], 0).err();
+    assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(1))));
+    let change = Change::sync(&all, NodeId(2), &hosts[1], 0).unwrap();
+    assert!(hosts[0].after(&change.step()).unwrap().accepted().eq([&key(2)]));
+    complete(change, &mut hosts);
+    assert!(hosts.iter().all(|host| host.accepted().eq([&key(2)])));
+}
