@@ -309,9 +309,10 @@ impl World {
                 let target = Target { node: node.map(|id| format!("n{id}")), ..Target::default() };
                 ToolRequest::Act { caller, action: Action::Refresh(target) }
             }
-            AdminRequest::Score(node) => {
-                ToolRequest::Attributes { caller, changes: vec![score(*node, 10 * node.0)] }
-            }
+            AdminRequest::Score(node) => ToolRequest::Attributes {
+                caller,
+                changes: vec![score(*node, self.score_of(*node))],
+            },
             AdminRequest::ReplicaScore(node) => {
                 ToolRequest::Attributes { caller, changes: vec![score(*node, 10)] }
             }

@@ -88,6 +88,9 @@ impl World {
         let mut first = Vec::new();
         let mut core = NodeCore::open(settings, durable, clocks, &mut first);
         core.restore_fencings(self.host(node).disk.fencings.clone());
+        if let Some(events) = self.procedures.events.get(&node) {
+            core.restore_events(events.clone());
+        }
         let (leases, saved_at) = self.host(node).kept_leases.clone();
         let revocations = self.host(node).kept_revocations.clone();
         let saved = SavedTickets { leases, age_ms: now - saved_at, revocations };
@@ -356,7 +359,10 @@ impl World {
                     self.after(1, SimEvent::Input { node, life, input });
                 }
                 Output::SuspendHeartbeats(suspends) => self.withdraw(node, life, suspends),
-                Output::Reply { id, outcome } => self.handle_response(node, id, &outcome),
+                Output::Reply { id, outcome } => {
+                    self.respond_to_driver(node, id, &outcome);
+                    self.handle_response(node, id, &outcome);
+                }
                 Output::Plan { plan, document, now } => {
                     self.plan(node, life, plan, &document, now);
                 }
@@ -379,7 +385,10 @@ impl World {
                     }
                     self.carry_out_remote(node, life, output);
                 }
-                Output::Event(event) => self.chronicle.add(node, event, self.now),
+                Output::Event(event) => {
+                    self.procedures.store(node, &event);
+                    self.chronicle.add(node, event, self.now);
+                }
                 Output::Warn(text) => self.note(|| format!("n{node} warns: {text}")),
                 Output::SoleVoter => self.group_event(node, Event::WaitForAllSatisfied),
                 Output::LogChanged(_) if self.removed == Some(Protection::HalfHasMetOthers) => {}

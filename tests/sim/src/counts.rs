@@ -81,11 +81,18 @@ pub struct Counts {
     pub unfinished_key_changes: u64,
     /// The number of nodes that completed key changes have left out.
     pub nodes_without_key: u64,
+    /// The number of completed steps of drills.
+    pub drill_steps: u64,
+    /// The number of completed steps of rolling restarts.
+    pub restart_steps: u64,
+    /// The number of times that a surprise stopped a drill or a rolling restart.
+    pub stopped_runs: u64,
+    pub aborted_runs: u64,
 }
 
 impl Counts {
     /// Returns the name and the value of each count.
-    pub fn columns(&self) -> [(&'static str, u64); 40] {
+    pub fn columns(&self) -> [(&'static str, u64); 44] {
         [
             ("elections", self.elections),
             ("fencings", self.fencings),
@@ -127,6 +134,10 @@ impl Counts {
             ("key changes", self.key_changes),
             ("unfinished key changes", self.unfinished_key_changes),
             ("nodes left without the key", self.nodes_without_key),
+            ("steps of drills", self.drill_steps),
+            ("steps of rolling restarts", self.restart_steps),
+            ("stopped runs", self.stopped_runs),
+            ("aborted runs", self.aborted_runs),
         ]
     }
 
@@ -178,6 +189,10 @@ impl AddAssign for Counts {
         self.key_changes += other.key_changes;
         self.unfinished_key_changes += other.unfinished_key_changes;
         self.nodes_without_key += other.nodes_without_key;
+        self.drill_steps += other.drill_steps;
+        self.restart_steps += other.restart_steps;
+        self.stopped_runs += other.stopped_runs;
+        self.aborted_runs += other.aborted_runs;
     }
 }
 

@@ -1,4 +1,4 @@
-//! Interrupts a leave, a half's takeover and an unfencing at each of their steps.
+//! Interrupts a leave, a half's takeover, an unfencing, a drill and a rolling restart at each step.
 //!
 //! A step is a peer message, a write to the log or the start of a fence agent, from the beginning of
 //! the procedure until the cluster has settled. Each case repeats the same run up to one step,
@@ -6,6 +6,7 @@
 
 use model::NodeId;
 use node::core::message::PeerMessage;
+use status::procedure::Kind as RunKind;
 
 use crate::faults::Fault;
 use crate::random::Random;
@@ -13,6 +14,7 @@ use crate::run::{self, Report, STEP_MS};
 use crate::setting::{Fencing, Kind, Setting, TieBreaker};
 use crate::state::interruption::Interruption;
 pub use crate::state::interruption::Mishap;
+use crate::state::procedures::{Script, Treatment};
 use crate::world::{SimEvent, World};
 
 /// The mishaps of a message. The first two apply to a write, and the first four to a fence agent.
@@ -45,6 +47,8 @@ enum Cause {
     MemberLeaves,
     /// The half with the higher node IDs loses its power, and returns.
     HalfIsLost,
+    /// The operator begins a run that has every phase of its kind.
+    Run(RunKind),
 }
 
 /// A procedure with a mishap at one step.
@@ -56,7 +60,7 @@ pub struct Case {
 }
 
 impl Procedure {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 9] = [
         Self::new("leave of a pair's DC", 2, Fencing::Power, Cause::DcLeaves),
         Self::new("leave of a pair's member", 2, Fencing::Power, Cause::MemberLeaves),
         Self::new("leave of the DC of three", 3, Fencing::Power, Cause::DcLeaves),
@@ -64,6 +68,8 @@ impl Procedure {
         Self::new("takeover by two of four", 4, Fencing::Power, Cause::HalfIsLost),
         Self::new("unfencing of one of two", 2, Fencing::Storage, Cause::HalfIsLost),
         Self::new("unfencing of one of three", 3, Fencing::Storage, Cause::HalfIsLost),
+        Self::new("drill of a pair", 2, Fencing::Power, Cause::Run(RunKind::Drill)),
+        Self::new("restart of a pair", 2, Fencing::Power, Cause::Run(RunKind::RollingRestart)),
     ];
 
     const fn new(name: &'static str, nodes: u32, fencing: Fencing, cause: Cause) -> Self {
@@ -86,7 +92,13 @@ impl Procedure {
         trace: bool,
     ) -> (Report, Vec<&'static [Mishap]>) {
         let mut random = Random::new(seed);
-        let world = World::with(self.setting(&mut random), random, None, trace);
+        let mut world = World::with(self.setting(&mut random), random, None, trace);
+        if let Cause::Run(kind) = self.cause {
+            world.procedures.script = Some(Script::complete(kind));
+            if planned.is_some() {
+                world.procedures.treatment = Treatment::OneMishap;
+            }
+        }
         let mut steps = Vec::new();
         let report = run::report(world, |world| {
             world.run_until_settled();
@@ -148,10 +160,14 @@ impl Case {
 impl World {
     fn run_until_settled(&mut self) {
         let end = self.now + SETTLE_MS;
-        while self.failure.is_none() && (self.now < end || self.is_awaiting_dc()) {
+        let is_running =
+            |world: &Self| world.procedures.run().is_some_and(|run| run.state.is_active());
+        while self.failure.is_none()
+            && (self.now < end || self.is_awaiting_dc() || is_running(self))
+        {
             self.run_until(self.now + STEP_MS);
             self.supervise();
-            if self.update_settled() {
+            if self.update_settled() && !is_running(self) {
                 return;
             }
         }
@@ -166,6 +182,10 @@ impl World {
         match cause {
             Cause::DcLeaves => self.inject_fault(dc, Fault::OrderlyStop),
             Cause::MemberLeaves => self.inject_fault(member, Fault::OrderlyStop),
+            Cause::Run(_) => {
+                self.record_fault_duration(0);
+                self.submit_run(member);
+            }
             Cause::HalfIsLost => {
                 let until = self.record_fault_duration(ABSENCE_MS);
                 for node in ids.iter().rev().take(ids.len() / 2) {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crmd::core::Now;
 use lrmd::core::{Executor, Holder, Outcome, SavedGrants, Started, Token};
 use membership::core::Group;
 use model::remote::Connection;
@@ -11,6 +12,7 @@ use node::core::NodeCore;
 use node::core::sbd_report::SbdReporter;
 use sbd::core::Guard;
 use sbd::layout::Message;
+use status::live::LiveInfo;
 use stonithd::core::CallOrigin;
 
 use crate::conf_file::ConfFile;
@@ -268,6 +270,15 @@ pub(crate) struct Process {
 pub(crate) enum Call {
     Running(u64),
     Finished { operation: Arc<Operation>, began: u64, outcome: Outcome },
+}
+
+impl DaemonInstance {
+    /// Returns the live status that this daemon serves.
+    pub(crate) fn live_info(&self, now: Now) -> LiveInfo {
+        let mut membership = self.group.status(now.monotonic);
+        membership.device = self.device.client.status(|_| now.wall);
+        node::core::live_info::of(&self.core, membership, now)
+    }
 }
 
 impl Process {

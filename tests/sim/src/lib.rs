@@ -46,6 +46,8 @@ mod mounts;
 mod network;
 mod operator;
 mod power;
+mod procedure_driver;
+mod procedure_operator;
 pub mod protection;
 mod qnetd;
 mod quorum_device;
@@ -65,6 +67,7 @@ mod setting;
 mod state;
 mod step;
 mod tickets;
+mod upkeep;
 mod watchdog;
 mod world;
 

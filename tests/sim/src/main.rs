@@ -81,7 +81,8 @@ struct Arguments {
     /// Search for a seed that fails only without a protection: for each one, or for that of --break
     #[arg(long, conflicts_with_all = ["trace", "stop"])]
     detect: bool,
-    /// Inject a crash or a lost message at each step of a leave, a takeover and an unfencing
+    /// Inject a crash or a lost message at each step of a leave, a takeover, an unfencing, a drill and a
+    /// rolling restart
     #[arg(long, conflicts_with_all = ["detect", "removed", "only", "seeds", "stop"])]
     enumerate: bool,
     /// With --enumerate, run only every Nth case

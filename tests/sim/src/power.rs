@@ -39,6 +39,7 @@ impl World {
             host.boot = boot;
         }
         self.note(|| format!("n{node} power on"));
+        self.procedures.note_boot(node, now);
         if self.setting.ignores_quorum() && self.hosts.len() > 2 && self.causes.has_settled() {
             // Its join makes the others fence the absent nodes again.
             self.causes.note_failure();
@@ -60,6 +61,9 @@ impl World {
 
     /// Starts the executor and the node daemon after `delay_ms`.
     pub(crate) fn start_cluster(&mut self, node: NodeId, delay_ms: u64) {
+        if self.procedures.keeps_stopped(node) {
+            return;
+        }
         let boots = self.host(node).boots;
         if self.is_remote(node) {
             let after = self.random.between(20, 1_500);
@@ -174,6 +178,7 @@ impl World {
         }
         self.end_daemon(node);
         self.end_executor(node);
+        self.procedures.note_stop(node, life, self.now);
         if in_order && self.destroy_if_removed(node) {
             return;
         }

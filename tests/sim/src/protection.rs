@@ -9,6 +9,7 @@ use model::Safeguard;
 use crate::random::Random;
 use crate::setting::{Fencing, Kernels, Setting};
 use crate::state::key_change::KeyChanges;
+use crate::state::procedures::Procedures;
 
 /// A safety mechanism that the simulator can disable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,13 +42,16 @@ pub enum Protection {
     /// All daemons accept a new cluster key before a node uses it. To disable this, the simulator
     /// confirms that step without telling the daemon.
     KeyAcceptedFirst,
+    /// A run removes all that it has added to the configuration. To disable this, the simulator adds
+    /// a further constraint to a hold.
+    CompleteRelease,
     /// A safety check in the production code, which has its own switch for tests.
     Safeguard(Safeguard),
 }
 
 impl Protection {
     /// All protections with their command-line names.
-    pub const ALL: [(&'static str, Self); 34] = [
+    pub const ALL: [(&'static str, Self); 35] = [
         ("authority", Self::Authority),
         ("persistence", Self::Persistence),
         ("taking-up", Self::TakingUp),
@@ -56,6 +60,7 @@ impl Protection {
         ("silence", Self::Silence),
         ("boot-id", Self::BootId),
         ("key-accepted-first", Self::KeyAcceptedFirst),
+        ("complete-release", Self::CompleteRelease),
         ("unfence-after-stop", Self::Safeguard(Safeguard::UnfenceAfterStop)),
         ("left-running", Self::Safeguard(Safeguard::LeftRunning)),
         ("hold-while-fencing", Self::Safeguard(Safeguard::HoldWhileFencing)),
@@ -90,6 +95,7 @@ impl Protection {
         let setting = Setting::draw(&mut Random::new(seed));
         match self {
             Self::KeyAcceptedFirst => KeyChanges::draw(seed, &setting).is_some(),
+            Self::CompleteRelease => Procedures::draw(seed, &setting).script.is_some(),
             Self::Silence => setting.fencing == Fencing::WrongOutlet,
             Self::Safeguard(
                 Safeguard::LockspaceAwaitsFencing
@@ -137,6 +143,7 @@ impl Protection {
                 return &[1, 2, 19, 20];
             }
             Self::KeyAcceptedFirst => return &[27],
+            Self::CompleteRelease => return &[28],
             Self::BootId => return &[1, 2, 6, 17],
             Self::Safeguard(safeguard) => safeguard,
         };

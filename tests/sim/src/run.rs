@@ -7,7 +7,7 @@ use model::Safeguard;
 
 use crate::counts::Counts;
 use crate::invariants::{
-    convergence, health, kept_writes, lockspaces, monitors, problems_end, way_back,
+    convergence, health, kept_writes, lockspaces, monitors, problems_end, procedures, way_back,
 };
 use crate::protection::Protection;
 use crate::world::World;
@@ -17,6 +17,9 @@ pub(crate) const STEP_MS: u64 = 40;
 
 /// The factor by which the phase with faults is longer while a cluster grows and shrinks.
 const RESIZING_FACTOR: u64 = 3;
+
+/// The same factor until the first drill or rolling restart has ended.
+const PROCEDURE_FACTOR: u64 = 2;
 
 /// The maximum time that a cluster may take to become healthy after the last fault. Recovery from a
 /// hung member takes longest, and invariant 10 sets the limit for it.
@@ -130,6 +133,8 @@ fn run_phases(world: &mut World, steps: u64) -> u64 {
     let mut step = 0;
     while step < steps
         || (step < RESIZING_FACTOR * steps && world.must_resize())
+        || (step < PROCEDURE_FACTOR * steps && world.awaits_first_run())
+        || world.procedures.is_undisturbed_run()
         || world.is_awaiting_dc()
         || world.cluster_restart.is_in_progress()
     {
@@ -174,8 +179,10 @@ pub(crate) fn recover(world: &mut World) -> u64 {
     if world.setting.loses_hosts && world.destroy_hosts() {
         run_without_destroyed_hosts(world);
     }
+    run_until_procedure_ends(world);
     let calm_at = world.now;
     run_until_healthy(world);
+    world.record_check(procedures::check_configuration(world));
     let recovery_ms = world.now - calm_at;
     while world.failure.is_none() && world.must_resize() {
         world.begin_resize();
@@ -185,6 +192,15 @@ pub(crate) fn recover(world: &mut World) -> u64 {
     let judged = world.chronicle.check().map(|count| world.counts.judged_causes += count);
     world.record_check(judged);
     recovery_ms
+}
+
+/// Lets a drill or a rolling restart end by itself, and aborts it if it stops.
+fn run_until_procedure_ends(world: &mut World) {
+    world.procedures.seen.phase_since = world.now;
+    while world.failure.is_none() && !world.conclude_run() {
+        world.run_until(world.now + CHECK_INTERVAL_MS);
+        world.supervise();
+    }
 }
 
 fn run_without_destroyed_hosts(world: &mut World) {
@@ -268,6 +284,7 @@ fn whole(world: &World) -> Result<(), String> {
     if !world.client.is_done()
         || world.resizing.is_in_progress()
         || !world.keys.is_settled()
+        || !world.procedures.drivers.is_empty()
         || world.operator.command.is_some()
     {
         return Err("what was asked of the cluster is not done".to_owned());

@@ -27,6 +27,9 @@ impl World {
         self.disturb_lockspaces();
         let node = self.any_node();
         let has_settled = self.update_settled();
+        if self.steer_procedure(node, has_settled) {
+            return;
+        }
         self.interrupt_operation(node);
         if self.random.permille(8) {
             self.back_up_disk(node);
@@ -68,7 +71,7 @@ impl World {
     }
 
     /// Usually chooses a point for a second fault, among the common points and `further`.
-    fn arm_second_fault(&mut self, further: &[Step]) {
+    pub(crate) fn arm_second_fault(&mut self, further: &[Step]) {
         if self.random.permille(600) {
             let mut steps = [&COMMON_STEPS, further].concat();
             steps.extend((self.setting.fencing == Fencing::Storage).then_some(Step::Unfencing));
@@ -132,6 +135,7 @@ impl World {
         let is_idle = self.schedule.faults_end_at <= self.now
             && self.client.is_done()
             && !self.resizing.is_in_progress()
+            && !self.procedures.is_acting()
             && self.operator.command.is_none()
             && self.agents.is_empty()
             && self.hosts.values().all(|host| !host.dlm.has_requested_fencing)
@@ -199,6 +203,7 @@ impl World {
         self.send_next_request();
         self.continue_resize();
         self.continue_key_changes();
+        self.continue_procedures();
         self.continue_cluster_restart();
         self.tend_ticket();
         self.follow_advice();

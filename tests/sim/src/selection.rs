@@ -5,6 +5,7 @@ use std::str::FromStr;
 use crate::random::Random;
 use crate::setting::{FENCINGS, Fencing, KINDS, Kind, POLICIES, Setting};
 use crate::state::key_change::KeyChanges;
+use crate::state::procedures::Procedures;
 
 /// A property of a simulated cluster, as named by `sim --only`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +36,7 @@ enum Property {
     TwoLinks,
     UnfencedSplits,
     KeyChange,
+    Procedure(status::procedure::Kind),
 }
 
 impl Selector {
@@ -64,6 +66,9 @@ impl Selector {
             Property::TwoLinks => setting.links == 2,
             Property::UnfencedSplits => setting.splits_unfenced,
             Property::KeyChange => KeyChanges::draw(seed, &setting).is_some(),
+            Property::Procedure(kind) => {
+                Procedures::draw(seed, &setting).script.is_some_and(|script| script.kind == kind)
+            }
         }
     }
 }
@@ -94,6 +99,8 @@ impl FromStr for Selector {
             ("two-links", Property::TwoLinks),
             ("unfenced-splits", Property::UnfencedSplits),
             ("key-change", Property::KeyChange),
+            ("drill", Property::Procedure(status::procedure::Kind::Drill)),
+            ("rolling-restart", Property::Procedure(status::procedure::Kind::RollingRestart)),
         ];
         let (names, properties): (Vec<_>, Vec<_>) = kinds
             .into_iter()

@@ -3,6 +3,7 @@
 use model::{AgentAction, NodeId, OcfCode, Operation};
 
 use crate::client::AdminRequest;
+use crate::host::Host;
 use crate::invariants::{migrations, promotions};
 use crate::setting::{DB, MACHINE, SCORE};
 use crate::state::{bundle, remotes};
@@ -24,12 +25,16 @@ impl World {
             (DB, Promote | Demote) if !is_active => return Some(OcfCode::NotRunning),
             (MACHINE, MigrateTo | MigrateFrom) if !is_active => return Some(OcfCode::UnknownError),
             (MACHINE, MigrateTo) => return self.migrate(node, operation, began),
-            (DB, Demote) => host.was_promoted = false,
+            (DB, Demote) => {
+                host.was_promoted = false;
+                self.score_new_role(node);
+            }
             (DB, Promote) => {
                 host.was_promoted = true;
                 host.may_hide_role = false;
                 self.counts.promotions += 1;
                 self.record_exclusion(promotions::check(self));
+                self.score_new_role(node);
             }
             (DB, Start | Monitor) if is_active => {
                 let is_promoted = host.is_promoted() && operation.action == Monitor;
@@ -46,6 +51,22 @@ impl World {
             _ => {}
         }
         None
+    }
+
+    /// Returns the promotion score that the agent on `node` sets. In a seed with drills or rolling
+    /// restarts it prefers the primary, which their plans assume. Otherwise it ranks the nodes.
+    pub(crate) fn score_of(&self, node: NodeId) -> u32 {
+        match self.procedures.script {
+            Some(_) if self.find_host(node).is_some_and(Host::is_promoted) => 10,
+            Some(_) => 5,
+            None => 10 * node.0,
+        }
+    }
+
+    fn score_new_role(&mut self, node: NodeId) {
+        if self.procedures.script.is_some() && !bundle::is_replica(node) {
+            self.send_request(node, AdminRequest::Score(node));
+        }
     }
 
     /// Sets the promotion score of a replica through its router, unless it has one.

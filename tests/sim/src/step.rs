@@ -26,6 +26,8 @@ pub(crate) enum Step {
     RemoteDialed,
     /// A host has written a step of a key change.
     KeyChange,
+    /// The driver of a drill or a rolling restart has decided on an effect.
+    Procedure,
 }
 
 /// The points that every kind of cluster reaches.

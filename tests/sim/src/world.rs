@@ -32,6 +32,7 @@ use crate::state::dlm::{DlmEvent, LockspaceHistory};
 use crate::state::interruption::{Interruption, Mishap};
 use crate::state::key_change::KeyChanges;
 use crate::state::partitions::Leaderless;
+use crate::state::procedures::{ProcedureEvent, Procedures};
 use crate::state::recovery::Operator;
 use crate::state::remotes::{RemoteEvent, Remotes};
 use crate::state::resizing::{LARGEST, Resizing};
@@ -186,6 +187,7 @@ pub(crate) enum SimEvent {
     Device(DeviceEvent),
     Dlm(DlmEvent),
     Remote(RemoteEvent),
+    Procedure(ProcedureEvent),
     SbdTick {
         node: NodeId,
         boots: u64,
@@ -258,6 +260,7 @@ pub struct World {
     pub(crate) conf: ConfFile,
     pub(crate) resizing: Resizing,
     pub(crate) keys: KeyChanges,
+    pub(crate) procedures: Procedures,
     pub(crate) now: u64,
     pub(crate) random: Random,
     pub(crate) calm: bool,
@@ -318,7 +321,8 @@ impl World {
         let mut random = Random::new(seed);
         let setting = Setting::draw(&mut random);
         let keys = KeyChanges::draw(seed, &setting).unwrap_or_default();
-        Self { keys, ..Self::with(setting, random, removed, trace) }
+        let procedures = Procedures::draw(seed, &setting);
+        Self { keys, procedures, ..Self::with(setting, random, removed, trace) }
     }
 
     pub(crate) fn with(
@@ -347,6 +351,7 @@ impl World {
             conf,
             resizing: Resizing::default(),
             keys: KeyChanges::default(),
+            procedures: Procedures::default(),
             wires: BTreeMap::new(),
             cut: BTreeMap::new(),
             muted: BTreeSet::new(),
@@ -461,7 +466,7 @@ impl World {
 
     /// Returns `true` while agents, devices and the scheduler fail at random.
     pub(crate) fn has_random_failures(&self) -> bool {
-        self.setting.random_failures && !self.calm
+        self.setting.random_failures && !self.calm && !self.procedures.is_sheltered()
     }
 
     pub(crate) fn host(&mut self, node: NodeId) -> &mut Host {
@@ -569,6 +574,7 @@ impl World {
             SimEvent::Device(event) => self.dispatch_device(event),
             SimEvent::Dlm(event) => self.dispatch_dlm(event),
             SimEvent::Remote(event) => self.dispatch_remote(event),
+            SimEvent::Procedure(event) => self.dispatch_procedure(event),
             SimEvent::SbdTick { node, boots } => self.sbd_ticks(node, boots),
             SimEvent::WatchdogExpires { node } => self.watchdog_expires(node),
             SimEvent::LoopChecked { node, life } => self.check_loop(node, life),

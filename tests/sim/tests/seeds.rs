@@ -51,6 +51,10 @@ fn random_clusters_stay_safe_under_faults_and_recover() {
         seed_with_count("arbitrator", 400, |counts| counts.arbitrator_losses),
         seed_with_count("key-change", 400, |counts| counts.nodes_without_key),
         seed_with_count("key-change", 400, |counts| counts.unfinished_key_changes),
+        seed_with_count("drill", 400, |counts| counts.drill_steps.min(counts.aborted_runs)),
+        seed_with_count("rolling-restart", 400, |counts| {
+            counts.restart_steps.min(counts.stopped_runs)
+        }),
     ];
     for seed in (1..=30).chain(chosen).chain(rare) {
         let report = run(order(seed, 400));
@@ -102,6 +106,11 @@ fn a_key_that_is_used_before_all_daemons_accept_it_is_noticed() {
 }
 
 #[test]
+fn a_constraint_that_a_run_leaves_behind_is_noticed() {
+    assert!(is_noticed(Protection::CompleteRelease));
+}
+
+#[test]
 fn a_fence_device_that_lies_is_noticed() {
     assert!(is_noticed(Protection::Proof));
 }
@@ -147,7 +156,7 @@ fn a_plan_that_overtakes_a_running_operation_is_noticed_in_a_seed_that_passes_ot
 }
 
 #[test]
-fn a_leave_a_takeover_and_an_unfencing_survive_a_mishap_at_some_of_their_steps() {
+fn each_enumerated_procedure_survives_a_mishap_at_some_of_its_steps() {
     for procedure in Procedure::ALL {
         let cases = procedure.cases(1).expect("the undisturbed procedure passes");
         assert!(cases.len() > 100, "{procedure:?}");

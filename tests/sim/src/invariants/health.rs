@@ -10,18 +10,18 @@
 use std::collections::BTreeMap;
 
 use crmd::core::Now;
-use model::{NodeId, ResourceId};
+use model::ResourceId;
 use node::core::NodeCore;
 use status::diagnosis::{self, Diagnosis, Observation};
 use status::facts;
-use status::fencings::FencerInfo;
-use status::live::{LiveInfo, LiveLog, LiveNode, LiveRemoteNode};
+use status::live::LiveInfo;
 use status::problem::Severity;
 use status::seen::ClusterSnapshot;
 use status::time::Time;
 
 use super::{convergence, problems_end};
 use crate::client::AdminRequest;
+use crate::host::DaemonInstance;
 use crate::state::ticket::TICKET_RESOURCE;
 use crate::world::World;
 
@@ -77,7 +77,7 @@ pub(crate) fn check(world: &World, is_as_configured: bool) -> Result<(), String>
         let Some(daemon) = &host.core else { continue };
         let (core, now) = (&daemon.core, world.daemon_clocks(*node));
         let (cib, info, options) =
-            (core.document(), live_info(core, now), pengine::Options::default());
+            (core.document(), live_info(daemon, now), pengine::Options::default());
         let snapshot = ClusterSnapshot::of(&cib, now.wall, &options);
         let observation = Observation {
             cib: &cib,
@@ -100,38 +100,10 @@ pub(crate) fn check(world: &World, is_as_configured: bool) -> Result<(), String>
     Ok(())
 }
 
-/// Returns the live status of a node, as far as its core knows it.
-fn live_info(core: &NodeCore, now: Now) -> LiveInfo {
-    let name = |id: NodeId| core.name_of(id);
-    let node = |id: &NodeId| LiveNode {
-        id: id.0,
-        name: name(*id),
-        member: core.view().members.contains_key(id),
-        ..LiveNode::default()
-    };
-    let remote_nodes = core.controller().remote_nodes().map(|one| LiveRemoteNode {
-        name: one.name.to_string(),
-        router: one.router.map(name),
-        is_connected: one.is_connected,
-        away: None,
-        may_hide_resources: core.may_hide_resources(&one),
-        failure: one.failure,
-    });
-    let leader = core.leadership().leader;
-    let self_fencing = core.fencer().self_fencing_nodes();
-    let mut info = LiveInfo {
-        local_node: name(core.settings().me),
-        quorate: core.view().quorate,
-        dc: core.dc().map(name),
-        dc_has_log: leader.is_some() && leader == core.dc(),
-        nodes: core.settings().nodelist.keys().map(node).collect(),
-        log: LiveLog { leader: leader.map(name), ..LiveLog::default() },
-        fencer: Some(FencerInfo { self_fencing, distrusted: Vec::new() }),
-        executor_connected: core.is_executor_connected(),
-        remote_nodes: remote_nodes.collect(),
-        ..LiveInfo::default()
-    };
-    info.set_problems(core.problems(now).into_iter().filter(problems_end::is_lasting).collect());
-    info.set_waits(core.waits(now));
+/// Returns the live status of a node, without the reports of past events.
+fn live_info(daemon: &DaemonInstance, now: Now) -> LiveInfo {
+    let mut info = LiveInfo { fencings: Vec::new(), ..daemon.live_info(now) };
+    info.set_problems(info.all_problems().into_iter().filter(problems_end::is_lasting).collect());
+    info.fencer.iter_mut().for_each(|fencer| fencer.distrusted.clear());
     info
 }

@@ -23,6 +23,7 @@ pub(crate) mod one_place;
 pub(crate) mod one_side;
 pub(crate) mod orders;
 pub(crate) mod problems_end;
+pub(crate) mod procedures;
 pub(crate) mod promotions;
 pub(crate) mod remote_nodes;
 pub(crate) mod restarts;

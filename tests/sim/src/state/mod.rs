@@ -8,6 +8,7 @@ pub(crate) mod dlm;
 pub(crate) mod interruption;
 pub(crate) mod key_change;
 pub(crate) mod partitions;
+pub(crate) mod procedures;
 pub(crate) mod recovery;
 pub(crate) mod remotes;
 pub(crate) mod resizing;
