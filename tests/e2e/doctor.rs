@@ -40,7 +40,8 @@ fn remedies(world: &mut World) -> TestResult {
     world.wait_started(0, "power")?;
     let untested = world.expect_reported(0, DOCTOR, Kind::FenceDeviceUntested, &["power"])?;
     ensure_fits(&untested, &json!({"severity": "warning"}))?;
-    check_remedy(&untested, "pcs stonith fence ser2")?;
+    check_remedy(&untested, "pcs cluster drill --fence")?;
+    world.expect_unreported(0, DOCTOR, Kind::NotProved, &[])?;
     world.run_ok(0, "pcs stonith fence ser2")?;
     let requested = json!([{"target": "ser2", "user": "root", "client": "pcs"}]);
     let fencing = &world.expect_json(0, FENCINGS, &requested)?[0];
@@ -50,6 +51,9 @@ fn remedies(world: &mut World) -> TestResult {
     world.run_ok(0, "pcs resource create web ocf:test:journal op monitor interval=1s")?;
     world.wait_started(0, "web")?;
     wait_healthy(world, DOCTOR)?;
+    world.expect_reported(0, DOCTOR, Kind::NotProved, &["ser1", "ser2", "ser3"])?;
+    let unproved = world.expect_reported(0, DOCTOR, Kind::NotProved, &["web"])?;
+    check_remedy(&unproved, "pcs cluster drill web")?;
     let unprivileged = format!("CIB_user=nobody {DOCTOR}");
     let notice = json!([{"kind": Kind::HostUnchecked, "severity": "notice"}]);
     world.until_json(0, &unprivileged, &notice)?;

@@ -209,6 +209,11 @@ fn every_route(world: &mut World) -> TestResult {
         check_users(&visit, &admin, &reader)?;
     }
     ensure(configuration()? == before, || "a refused request changed the cluster".to_owned())?;
+    expect("the runs", &reader.get("/systole/v1/procedures")?, &[403])?;
+    for path in ["/cluster", "/cluster/drills", "/resources/site"] {
+        let page = reader.get(path)?;
+        ensure(page.status == 200 && !page.body.contains("proved"), || format!("{page:?}"))?;
+    }
     check_tasks(world, &admin, &reader)
 }
 

@@ -26,6 +26,7 @@ pub fn render(observation: &Observation) -> String {
         families.extend(status.state.live.iter().flat_map(corosync::families));
         families.extend(own::cluster(status));
     }
+    families.extend(own::proofs(&observation.proofs));
     families.extend(observation.directors.value.iter().flat_map(own::directors));
     families.extend(observation.sbd.value.iter().flat_map(|devices| sbd(devices)));
     let version = [("version", observation.version.as_str())];

@@ -4,6 +4,7 @@ use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
 use admin::director::DirectorReport;
+use admin::procedure::ProofStatus;
 use admin::status::{ClusterStatus, StatusRequest};
 use admin::{Host, Session};
 use sbd::disk::{Disk, DiskError};
@@ -17,6 +18,8 @@ pub struct Observation {
     pub version: String,
     pub status: Collected<ClusterStatus>,
     pub directors: Collected<DirectorReport>,
+    /// The abilities that a drill can prove. Empty if the record of drills cannot be read.
+    pub proofs: Vec<ProofStatus>,
     /// The disks of sbd on this host.
     pub sbd: Collected<Vec<SbdDevice>>,
 }
@@ -41,15 +44,22 @@ impl Observation {
     /// Reads the cluster and this host. A part that cannot be read has no value.
     pub fn gather(session: &mut Session) -> Self {
         let request = StatusRequest { operations: true, ..StatusRequest::default() };
+        let status = collect(|| session.status(&request).ok());
         Self {
             version: model::version::get().to_owned(),
-            status: collect(|| session.status(&request).ok()),
+            proofs: status.value.as_ref().and_then(|one| proofs(session, one)).unwrap_or_default(),
+            status,
             directors: collect(|| session.director_status(&[]).ok()),
             sbd: collect(|| {
                 if session.is_live() { sbd_devices(session.host()) } else { Some(Vec::new()) }
             }),
         }
     }
+}
+
+fn proofs(session: &mut Session, status: &ClusterStatus) -> Option<Vec<ProofStatus>> {
+    let ledger = session.supported_procedures(status.state.live.as_ref()).ok()?;
+    session.proofs(&status.state, &ledger, |_, _| true).ok()
 }
 
 fn collect<T>(read: impl FnOnce() -> Option<T>) -> Collected<T> {

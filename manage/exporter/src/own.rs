@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use admin::director::{DirectorReport, ServerState};
+use admin::procedure::{ProofState, ProofStatus};
 use admin::status::{ClusterState, ClusterStatus};
 use cib::Element;
 use model::base_id;
@@ -211,6 +212,25 @@ fn operations(cib: &Element) -> [Family; 2] {
         timeouts.add(&labels, timeout_ms as f64 / 1e3);
     }
     [durations, timeouts]
+}
+
+pub(crate) fn proofs(all: &[ProofStatus]) -> [Family; 2] {
+    let mut times = Family::gauge(
+        "systole_proof_timestamp_seconds",
+        "The time at which a drill last proved the fencing or the failover.",
+    );
+    let mut current = Family::gauge(
+        "systole_proof_current",
+        "1 if a drill has proved the fencing or the failover with the present configuration.",
+    );
+    for proof in all {
+        let labels = [("ability", proof.ability.name()), ("name", &proof.name)];
+        current.add(&labels, proof.state == ProofState::Current);
+        if let Some(time) = proof.time {
+            times.add(&labels, time.unix_secs() as f64);
+        }
+    }
+    [times, current]
 }
 
 pub(crate) fn directors(report: &DirectorReport) -> [Family; 3] {

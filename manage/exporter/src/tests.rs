@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use admin::director::{DirectorReport, DirectorStatus, ServerState, ServerStatus};
+use admin::procedure::{Ability, ProofState, ProofStatus};
 use admin::{Host, Session, Source};
 use model::group::{ContactState, LinkId, LinkStatus, NodeStatus};
 use model::quorum_device::{DeviceConnection, DeviceStatus, DeviceVote};
@@ -88,6 +89,10 @@ fn observation() -> Observation {
     let disk = |path: &str, timeouts| SbdDevice { path: path.to_owned(), timeouts };
     let disks = vec![disk("/dev/a", Some(Default::default())), disk("/dev/b", None)];
     all.sbd = collected(Some(disks));
+    let (ability, time) =
+        (Ability::Failover, Some(status::time::Time::from_unix_secs(1_800_000_000)));
+    all.proofs =
+        vec![ProofStatus { ability, name: "web".into(), state: ProofState::Outdated, time }];
     all
 }
 
@@ -113,6 +118,8 @@ fn series_have_the_labels_and_values_of_ha_cluster_exporter() {
         r#"systole_fencings_total{node="n1",result="failed"} 700"#,
         r#"systole_operation_duration_seconds{resource="web",action="start"} 1.5"#,
         r#"systole_operation_timeout_seconds{resource="web",action="start"} 40"#,
+        r#"systole_proof_timestamp_seconds{ability="failover",name="web"} 1800000000"#,
+        r#"systole_proof_current{ability="failover",name="web"} 0"#,
         r#"systole_director_server_weight{director="lb",server="10.0.0.11:80"} 0"#,
     ] {
         assert!(text.lines().any(|own| own == line), "{line} is not in\n{text}");
@@ -129,6 +136,7 @@ fn a_stopped_node_daemon_is_a_failed_collector() {
         version: "1.2".to_owned(),
         status: collected(None),
         directors: collected(None),
+        proofs: Vec::new(),
         sbd: collected(Some(Vec::new())),
     });
     assert!(text.contains("ha_cluster_scrape_success{collector=\"pacemaker\"} 0\n"), "{text}");

@@ -14,6 +14,7 @@ mod failure;
 mod form;
 pub mod login;
 mod pages;
+mod procedures;
 pub mod protocol;
 mod reply;
 mod route;

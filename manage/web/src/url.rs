@@ -4,6 +4,9 @@ use pcs::cluster::known_hosts::DEFAULT_PORT;
 use status::live::LiveNode;
 use status::problem::Subject;
 
+/// The address of the page with the drills and rolling restarts.
+pub(crate) const DRILLS: &str = "/cluster/drills";
+
 /// Encodes text for one segment of a path.
 pub(crate) fn segment(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>().replace('+', "%20")

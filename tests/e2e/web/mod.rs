@@ -7,6 +7,7 @@ mod browser;
 mod changes;
 mod diagnosis;
 mod draft;
+mod drills;
 mod driver;
 mod failures;
 mod forms;
@@ -88,6 +89,13 @@ pub(crate) const TESTS: &[Scenario] = &[
     .needs(BROWSING),
     scenario("in_a_browser_edits_are_drafted_and_the_output_of_a_failure_is_read", || {
         in_a_shop(2, tasks![draft::apply_a_draft, failures::read_the_output_of_a_failure])
+    })
+    .needs(BROWSING),
+    scenario("in_a_browser_a_drill_is_read_and_a_rolling_restart_is_aborted", || {
+        in_a_shop(
+            2,
+            tasks![drills::read_the_proofs_of_a_drill, drills::watch_and_abort_a_rolling_restart],
+        )
     })
     .needs(BROWSING),
     scenario("in_a_browser_keyboards_and_phones_work_and_lost_nodes_are_shown", || {

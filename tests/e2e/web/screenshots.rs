@@ -68,6 +68,7 @@ const SCREENS: &[(&str, &str)] = &[
     ("history", "/history"),
     ("history-changes", "/history/changes"),
     ("cluster", "/cluster"),
+    ("drills", "/cluster/drills"),
     ("properties", "/cluster/properties"),
     ("constraints", "/cluster/constraints"),
     ("alerts", "/cluster/alerts"),

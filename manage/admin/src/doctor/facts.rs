@@ -14,6 +14,7 @@ use status::live::LiveInfo;
 use status::problem::Problem;
 
 use crate::hosts::PcsdError;
+use crate::procedure::ProofStatus;
 
 /// The state of a cluster and its hosts at one moment.
 #[derive(Debug)]
@@ -38,6 +39,8 @@ pub(super) struct Facts {
     /// The past resource operations from the event history, oldest first. Only root can read them.
     pub(super) operations: Vec<Operation>,
     pub(super) fencing: FenceFacts,
+    /// The abilities that a drill can prove. Empty if the record of drills cannot be read.
+    pub(super) proofs: Vec<ProofStatus>,
     pub(super) booth: Vec<BoothInstance>,
     /// The path and the superblock of each GFS2 and OCFS2 that this host can read, by resource.
     pub(super) superblocks: BTreeMap<String, (String, Superblock)>,

@@ -13,7 +13,9 @@ use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::text;
 use stonithd::core::{Method, device};
 
+use super::drills;
 use super::facts::Facts;
+use crate::procedure::{Ability, ProofState};
 
 /// The smallest difference between two nodes' fencing delays that reliably decides which one fences
 /// the other first.
@@ -130,13 +132,45 @@ fn first_targets<'a>(
     targets(facts).filter(uses).collect()
 }
 
+/// Returns the state of the proof of a node's fencing, or `None` if no drill can fence the node.
+fn proof_state(facts: &Facts, node: &str) -> Option<ProofState> {
+    let mut proofs = facts.proofs.iter().filter(|proof| proof.ability == Ability::Fencing);
+    proofs.find(|proof| proof.name == node).map(|proof| proof.state)
+}
+
+/// Returns the devices that are not known to have worked, each with its first targets.
+fn untested<'a, 'b>(
+    facts: &'a Facts,
+    forecasts: &'b Forecasts<'_>,
+) -> Vec<(&'b FenceDevice, Vec<&'a str>)> {
+    let done = || facts.info.fencings.iter().filter(|one| one.outcome == Outcome::Done);
+    // A proof outlasts the fencing history. As long as the history has the node's fencing, only
+    // the history counts, because a later level may have fenced the node.
+    let is_proved = |node: &&str| {
+        proof_state(facts, node) == Some(ProofState::Current)
+            && done().all(|one| one.target != *node)
+    };
+    let unused = forecasts
+        .devices()
+        .iter()
+        .filter(|device| done().all(|one| !one.devices.contains(&device.id)));
+    let unused = unused.map(|device| (device, first_targets(facts, forecasts, device)));
+    unused.filter(|(_, targets)| !targets.iter().any(is_proved)).collect()
+}
+
+/// Returns the nodes whose first choice is reported as an untested device.
+pub(super) fn untested_targets(facts: &Facts) -> Vec<&str> {
+    let forecasts = Forecasts::new(&facts.cib, &facts.status, &facts.fencing);
+    untested(facts, &forecasts).into_iter().flat_map(|(_, targets)| targets).collect()
+}
+
 fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
-    let worked = facts.info.fencings.iter().filter(|one| one.outcome == Outcome::Done);
-    let worked: Vec<&String> = worked.flat_map(|one| &one.devices).collect();
-    let problem = |device: &FenceDevice| {
-        let targets = first_targets(facts, forecasts, device);
+    let problem = |(device, targets): (&FenceDevice, Vec<&str>)| {
         let other = targets.iter().find(|name| **name != facts.info.local_node);
         let remedy = match other.or(targets.first()) {
+            Some(node) if proof_state(facts, node).is_some() => {
+                drills::fencing_remedy(facts, ProofState::Unproved)
+            }
             Some(node) => Remedy::run(
                 format!("Try it at a time when {node} may be rebooted"),
                 ["pcs", "stonith", "fence", node],
@@ -152,7 +186,7 @@ fn untested_devices(facts: &Facts, forecasts: &Forecasts<'_>) -> Vec<Problem> {
             ..device_problem(ProblemKind::FenceDeviceUntested, &device.id, state, remedy)
         }
     };
-    forecasts.devices().iter().filter(|device| !worked.contains(&&device.id)).map(problem).collect()
+    untested(facts, forecasts).into_iter().map(problem).collect()
 }
 
 /// Checks for a fence race in a two-node cluster, in which both nodes are fenced after the same

@@ -16,6 +16,7 @@ use status::{clock, event_files};
 use super::facts::{Facts, HostReport, Unchecked, agent_name};
 use crate::fencing::gather_facts;
 use crate::hosts::{Fields, RemoteHost, node_names, resolve_host};
+use crate::procedure::proofs;
 use crate::status::StatusRequest;
 use crate::{Error, Host, Result, Session};
 
@@ -41,6 +42,7 @@ impl Session {
         let info = current.state.live.ok_or(Error::NeedsCluster)?;
         let cib = self.without_false_changes(current.state.cib);
         let booth = self.booth_instances(&cib);
+        let ledger = self.supported_procedures(Some(&info)).ok();
         let (host, (now, options)) = (self.host(), clock::scheduler());
         let conf = host.corosync_conf()?;
         let names = node_names(&conf);
@@ -65,7 +67,9 @@ impl Session {
         }
         let mut status = pengine::status::read(&cib, now, &options);
         status::remote_nodes::merge_live(&mut status, &info);
+        let proofs = ledger.map(|ledger| proofs::list(&ledger, &cib, &status, |_, _| true));
         Ok(Facts {
+            proofs: proofs.unwrap_or_default(),
             placements: explain_into(&cib, now, &options, ExplainScope::Everything, ()).resources,
             status,
             operations: operations(host),

@@ -4,6 +4,7 @@
 //! from them, without any input or output.
 
 mod device;
+mod drills;
 mod facts;
 mod fencing;
 mod files;
@@ -23,6 +24,7 @@ mod timeouts;
 mod units;
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use status::problem::{Problem, ProblemKind, Severity};
 
@@ -35,8 +37,18 @@ use crate::{Result, Session};
 impl Session {
     /// Checks the running cluster and its hosts. Nothing is changed.
     pub fn doctor(&mut self, request: &DoctorRequest) -> Result<DoctorReport> {
-        Ok(DoctorReport { problems: examine(&self.doctor_facts(request)?) })
+        Ok(report_on(&self.doctor_facts(request)?))
     }
+}
+
+/// Returns the findings of all checks, followed by the notices about drills.
+fn report_on(facts: &Facts) -> DoctorReport {
+    let mut report = DoctorReport { problems: examine(facts), proofs: BTreeMap::new() };
+    for (notice, proofs) in drills::notices(facts, &report.problems) {
+        report.proofs.insert(report.problems.len(), proofs);
+        report.problems.push(notice);
+    }
+    report
 }
 
 /// Runs all checks, and returns their findings together with the problems that `pcs status` shows,

@@ -1,9 +1,13 @@
 //! The result of `pcs cluster doctor`, as text and as JSON.
 
+use std::collections::BTreeMap;
+
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 use status::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use status::time::Time;
+
+use crate::procedure::ProofStatus;
 
 /// The result of [`Session::doctor`](crate::Session::doctor). It is serialized to JSON as a list of
 /// findings.
@@ -12,6 +16,8 @@ use status::time::Time;
 pub struct DoctorReport {
     /// The problems, most severe first.
     pub problems: Vec<Problem>,
+    /// The proofs behind each notice about drills, by its index in `problems`.
+    pub(super) proofs: BTreeMap<usize, Vec<ProofStatus>>,
 }
 
 /// A problem in the form in which `pcs cluster doctor` prints it.
@@ -30,6 +36,8 @@ pub struct Finding<'a> {
     pub is_event: bool,
     pub reporters: &'a [String],
     pub remedy_details: Option<&'a Remedy>,
+    /// For the kinds `not_proved` and `proved`, all nodes or services that the finding stands for.
+    pub proofs: &'a [ProofStatus],
 }
 
 impl DoctorReport {
@@ -39,7 +47,7 @@ impl DoctorReport {
     }
 
     pub fn findings(&self) -> impl Iterator<Item = Finding<'_>> {
-        self.problems.iter().map(|problem| Finding {
+        self.problems.iter().enumerate().map(|(index, problem)| Finding {
             text: &problem.message,
             remedy: problem
                 .remedy
@@ -53,6 +61,7 @@ impl DoctorReport {
             is_event: problem.is_event,
             reporters: &problem.reporters,
             remedy_details: problem.remedy.as_ref(),
+            proofs: self.proofs.get(&index).map_or(&[], Vec::as_slice),
         })
     }
 

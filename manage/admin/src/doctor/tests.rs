@@ -15,7 +15,7 @@ use status::problem::{Problem, ProblemKind, Severity};
 use super::examine;
 use super::facts::{Facts, HostReport};
 
-const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
+pub(super) const GOOD: &str = r#"<cib have-quorum="1"><configuration><crm_config><cluster_property_set id="o">
     <nvpair id="o1" name="priority-fencing-delay" value="5s"/></cluster_property_set></crm_config>
     <nodes><node id="1" uname="ser1"/><node id="2" uname="ser2"/></nodes><resources>
     <primitive id="power" class="stonith" type="fence_x"><instance_attributes id="p">
@@ -56,6 +56,7 @@ pub(super) fn facts(text: &str) -> Facts {
         tie_breaker: corosync_conf::TieBreaker::Lowest,
         operations: Vec::new(),
         fencing: FenceFacts::default(),
+        proofs: Vec::new(),
         booth: Vec::new(),
         superblocks: BTreeMap::new(),
         asked_ms: (0, 100),

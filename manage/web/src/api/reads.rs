@@ -4,6 +4,7 @@ use admin::director::DirectorError;
 use admin::doctor::DoctorRequest;
 use admin::explain::{ExplainError, ExplainInput, ExplainRequest};
 use admin::history::{DEFAULT_EVENT_COUNT, HistoryError, HistoryRequest};
+use admin::procedure::ProofStatus;
 use admin::status::{ClusterState, MemberView, ResourceFilter, StatusRequest};
 use admin::{ConfigVersion, Error, masked_export};
 use cib::Element;
@@ -18,6 +19,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;
 use status::problem::{Problem, Severity};
+use status::procedure::Run;
 use status::typed_time;
 
 use super::changes::Configuration;
@@ -340,6 +342,23 @@ pub(super) fn checkpoints(context: &mut Context) -> Result<Reply> {
 pub(super) fn doctor(context: &mut Context) -> Result<Reply> {
     Query::new(context, &[])?;
     json(&context.session.doctor(&DoctorRequest::default()).map_err(read_failure)?)
+}
+
+/// The record of drills and rolling restarts.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct ProcedureList {
+    /// The last run of each kind, the newest last, as `pcs cluster drill --report` prints it.
+    #[schemars(with = "Vec<serde_json::Map<String, Value>>")]
+    runs: Vec<Value>,
+    /// The nodes that a drill can fence, and the services that it can move.
+    proofs: Vec<ProofStatus>,
+}
+
+pub(super) fn procedures(context: &mut Context) -> Result<Reply> {
+    Query::new(context, &[])?;
+    let record = crate::procedures::read(context)?;
+    let runs = record.ledger.runs.iter().map(Run::to_json).collect();
+    json(&ProcedureList { runs, proofs: record.proofs })
 }
 
 pub(super) fn configuration(context: &mut Context) -> Result<Reply> {

@@ -16,7 +16,7 @@ use status::fencings::Fencing;
 
 use super::changes::{self, ChangeResponse, Configuration};
 use super::endpoint::{Body, Endpoint};
-use super::reads::{self, AgentList, Health, NodeList, ProblemList};
+use super::reads::{self, AgentList, Health, NodeList, ProblemList, ProcedureList};
 use crate::protocol::{Task, TaskList};
 
 /// Prepends `API_PREFIX` to a path.
@@ -80,6 +80,8 @@ pub(super) const ENDPOINTS: &[Endpoint] = &[
         .summary("Lists the past configurations, as `pcs config checkpoint --full` does."),
     Endpoint::get::<DoctorReport>(v1!("doctor"), "runDoctor", reads::doctor)
         .summary("Checks the cluster and its hosts, as `pcs cluster doctor` does."),
+    Endpoint::get::<ProcedureList>(v1!("procedures"), "listProcedures", reads::procedures)
+        .summary("Returns the last drill and rolling restart, and what drills have proved."),
     Endpoint::get::<Configuration>(v1!("configuration"), "getConfiguration", reads::configuration)
         .summary("Returns the configuration with masked secrets, as `pcs export` does.")
         .versioned(),

@@ -6,6 +6,7 @@ pub(crate) mod incidents;
 pub(crate) mod layout;
 pub(crate) mod notices;
 pub(crate) mod problems;
+pub(crate) mod proofs;
 pub(crate) mod resources;
 mod state;
 

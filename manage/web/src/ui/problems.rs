@@ -140,6 +140,10 @@ fn page_of(remedy: &Remedy) -> Option<(String, String)> {
         ["pcs", "stonith", "list"] => page("Show the fence agents", "/agents?fencing=true"),
         ["pcs", "stonith", "config" | "history" | "level", ..] => page("Show fencing", "/fencing"),
         ["pcs", "cluster", "doctor"] => page("Check the cluster", "/cluster"),
+        ["pcs", "cluster", "drill" | "rolling-restart", "--follow" | "--report"] => {
+            page("Show the run", url::DRILLS)
+        }
+        ["pcs", "cluster", "drill", ..] => page("Show the drills", url::DRILLS),
         ["pcs", "director", "status", ..] => page("Show the servers", "/balancers"),
         ["pcs", "constraint", .., "config" | "--full"] => {
             page("Show the constraints", "/cluster/constraints")

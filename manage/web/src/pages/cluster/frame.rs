@@ -14,8 +14,9 @@ pub(super) const ALERTS: &str = "/cluster/alerts";
 pub(super) const ACCESS: &str = "/cluster/access";
 pub(super) const CONFIGURATION: &str = "/cluster/configuration";
 
-const TABS: [(&str, &str); 6] = [
+const TABS: [(&str, &str); 7] = [
     ("Check", CHECK),
+    ("Drills and restarts", crate::url::DRILLS),
     ("Properties", PROPERTIES),
     ("Constraints", CONSTRAINTS),
     ("Alerts", ALERTS),

@@ -1,11 +1,13 @@
-//! The pages for the cluster as a whole: its check and the parts of its configuration.
+//! The pages for the cluster as a whole: its check, its drills and the parts of its configuration.
 
+mod abort;
 mod access;
 mod alert_edits;
 mod alerts;
 mod check;
 mod configuration;
 mod constraints;
+mod drills;
 mod frame;
 mod properties;
 #[cfg(test)]
@@ -13,9 +15,12 @@ mod tests;
 
 use crate::form::Form;
 use crate::route::Route;
+use crate::url;
 
 pub(super) const ROUTES: &[Route] = &[
     Route::get(frame::CHECK, check::show),
+    Route::get(url::DRILLS, drills::show),
+    Route::post(abort::PATH, abort::submit),
     Route::get(frame::PROPERTIES, properties::show),
     Route::get(frame::CONSTRAINTS, constraints::show),
     Route::get(frame::ALERTS, alerts::show),

@@ -17,7 +17,7 @@ const SECRET: &str = "hunter2hunter2";
 /// A cluster in which `n3` has no fence device, and `pinned` can run only on `n1`.
 const CIB: &str = include_str!("tests.xml");
 
-fn with_context<T>(target: &str, work: impl FnOnce(&mut Context) -> T) -> T {
+pub(super) fn with_context<T>(target: &str, work: impl FnOnce(&mut Context) -> T) -> T {
     let directory = tempfile::tempdir().unwrap();
     let file = directory.path().join("cib.xml");
     std::fs::write(&file, CIB).unwrap();
@@ -99,15 +99,16 @@ fn no_page_form_or_download_contains_a_secret() {
     let forms = super::FORMS
         .iter()
         .map(|form| format!("/forms/{}?alert=chat&recipient=chat-room&role=reader", form.name));
-    let pages = super::ROUTES.iter().map(|route| route.path).chain([
-        "/fencing",
-        "/nodes/n1",
-        "/nodes/n1/loss",
-        "/forms/node-attributes?node=n1",
-        "/forms/node-utilization?node=n1",
-        "/forms/fence-level",
-        "/forms/sbd",
-    ]);
+    let pages =
+        super::ROUTES.iter().filter(|route| route.method == "GET").map(|route| route.path).chain([
+            "/fencing",
+            "/nodes/n1",
+            "/nodes/n1/loss",
+            "/forms/node-attributes?node=n1",
+            "/forms/node-utilization?node=n1",
+            "/forms/fence-level",
+            "/forms/sbd",
+        ]);
     for target in pages.map(str::to_owned).chain(forms) {
         let page = get(&target);
         assert!(!page.contains(SECRET), "{target}: {page}");

@@ -1,6 +1,7 @@
 //! The table that shows which devices fence each node.
 
 use admin::fencing::{FenceMethod, NodeCoverage};
+use admin::procedure::ProofStatus;
 use admin::status::ClusterState;
 use maud::{Html, html};
 use status::problem::Severity;
@@ -34,6 +35,7 @@ pub(super) fn render(
     context: &Context,
     cluster: &ClusterState,
     nodes: &[NodeCoverage],
+    proofs: &[ProofStatus],
     is_check: bool,
 ) -> Html {
     let lost = super::awaited_nodes(cluster);
@@ -51,6 +53,11 @@ pub(super) fn render(
                 th scope="row" { (ui::node_link(&one.node)) }
                 td { (state.label(word)) }
                 td data-label="by" { (method(one)) }
+                @if !proofs.is_empty() {
+                    td data-label="drill" {
+                        @if let Some(proof) = proofs.iter().find(|proof| proof.name == one.node) { (ui::proofs::label(proof)) }
+                    }
+                }
                 @if has_remarks {
                     td.grow {
                         @if let Some(problem) = one.problem.as_ref().filter(|_| has_remark(one)) {
@@ -63,10 +70,12 @@ pub(super) fn render(
             }
         }
     };
-    let headings = &["Node", "Fencing", "By", "Remarks"][..if has_remarks { 4 } else { 3 }];
+    let mut headings = vec!["Node", "Fencing", "By"];
+    headings.extend((!proofs.is_empty()).then_some("Last drill"));
+    headings.extend(has_remarks.then_some("Remarks"));
     let may_check = context.request.user.is_superuser();
     let content = html! {
-        (ui::table(headings, &html! { @for one in nodes { (row(one)) } }))
+        (ui::table(&headings, &html! { @for one in nodes { (row(one)) } }))
         p.help {
             @if is_check && may_check {
                 "The devices were asked at " (ui::time(cluster.time)) ". No node was fenced. "

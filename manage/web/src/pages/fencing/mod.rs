@@ -7,6 +7,7 @@ mod levels;
 mod sbd;
 
 use admin::fencing::NodeCoverage;
+use admin::procedure::Ability;
 use cib::Element;
 use maud::{Html, html};
 use status::problem::{Problem, ProblemKind, Subject};
@@ -29,6 +30,7 @@ fn show(context: &mut Context) -> Result<Reply> {
     let is_on = state.snapshot.summary.fencing;
     let nodes = context.session.fence_coverage(state, is_check)?;
     let lists_nodes = pcs::resource::config::can_fence(&cib) || !state.nodes_to_fence().is_empty();
+    let proofs = crate::procedures::proofs(context, |ability, _| ability == Ability::Fencing);
     let content = html! {
         div #problems {
             @if let Some(nodes) = &nodes { (headline(is_on, &awaited_nodes(state), nodes)) }
@@ -36,7 +38,7 @@ fn show(context: &mut Context) -> Result<Reply> {
             (problems::list(context, status.problems.iter().filter(|one| concerns_fencing(one))))
         }
         @if let Some(nodes) = nodes.as_ref().filter(|_| lists_nodes) {
-            (coverage::render(context, state, nodes, is_check))
+            (coverage::render(context, state, nodes, &proofs, is_check))
         }
         (devices::render(context, state, &cib, is_check))
         div.columns { (levels::render(context, &cib)) (sbd::render(context, state, &cib, is_check)) }

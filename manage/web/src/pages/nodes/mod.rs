@@ -5,6 +5,7 @@ mod loss;
 mod membership;
 
 use action::Action;
+use admin::procedure::Ability;
 use admin::status::{ClusterState, ClusterStatus};
 use maud::{Html, html};
 use pengine::status::{NodeKind, NodeStatus};
@@ -18,7 +19,7 @@ use crate::form::Form;
 use crate::reply::{Page, Reply, Section};
 use crate::route::Route;
 use crate::ui::{self, State, problems, resources};
-use crate::url;
+use crate::{procedures, url};
 
 pub(super) const ROUTES: &[Route] =
     &[Route::get("/nodes/{name}", show), Route::get("/nodes/{name}/loss", loss::show)];
@@ -40,6 +41,9 @@ fn show(context: &mut Context) -> Result<Reply> {
     let own_problems = status.problems.iter().filter(|one| one.subject == subject);
     let values = attributes::render(context, node);
     let events = history::recent(context, &[&node.name], EVENTS);
+    let proofs = procedures::proofs(context, |ability, name| {
+        ability == Ability::Fencing && name == node.name
+    });
     let loss = html! {
         @if node.online && !node.unclean {
             a.button href={ (url::node(&node.name)) "/loss" } { "What if this node is lost?" }
@@ -49,6 +53,7 @@ fn show(context: &mut Context) -> Result<Reply> {
         div #problems { (problems::list(context, own_problems)) }
         (ui::section("resources", "Resources", &loss, &resource_list(context, &status.state, node)))
         div.columns { (membership::render(&status.state, node, remote)) div { (values) } }
+        (ui::proofs::section(&proofs))
         (ui::section("events", "Last events", &html! { a href="/history" { "All events" } }, &events))
     };
     let page = Page::new(Section::Overview, &node.name, content);

@@ -1,6 +1,7 @@
 //! The page of one resource: now, at a past moment, or as if a node were lost.
 
 use admin::explain::{ExplainInput, ExplainReport, ExplainRequest};
+use admin::procedure::Ability;
 use cib::Element;
 use maud::{Html, html};
 use pcs::agent::AgentName;
@@ -15,7 +16,7 @@ use crate::context::Context;
 use crate::failure::{Failure, FailureKind, Result};
 use crate::pages::history;
 use crate::reply::{Mode, Page, Reply, Section};
-use crate::{ui, url};
+use crate::{procedures, ui, url};
 
 /// The number of events at the end of the page.
 const EVENTS: usize = 6;
@@ -52,6 +53,10 @@ fn present(context: &mut Context, id: &str) -> Result<Page> {
     let failure = explained.as_ref().err().cloned();
     let report = explained.unwrap_or_default();
     let events = history::recent(context, &[id], EVENTS);
+    let outer = std::iter::successors(Some(id), |id| pcs::resource::parent(&cib, id)?.id()).last();
+    let proofs = procedures::proofs(context, |ability, name| {
+        ability == Ability::Failover && Some(name) == outer
+    });
     let masked = Masked::new(&cib, resource, report.cib.as_ref().unwrap_or(&status.state.cib));
     let state = &status.state.snapshot.status;
     let instances = ui::resources::instances(state);
@@ -71,6 +76,7 @@ fn present(context: &mut Context, id: &str) -> Result<Page> {
         (operations::failures(&view, state, &masked.scrubber))
         (scores::render(&view, &selectors(context, id, &cib)))
         @if is_configured { (details(&view, state)) }
+        (ui::proofs::section(&proofs))
         (ui::section("events", "History", &all_events, &events))
     };
     let actions = html! { @if is_configured { (buttons::render(context, &view)) } };
