@@ -24,7 +24,7 @@ use wire::tools::{
     WatchRequest,
 };
 
-/// The number of retries for a change while there is no DC. An election takes less than a second,
+/// The number of retries for a request while there is no DC. An election takes less than a second,
 /// or a few seconds on a busy host.
 const ELECTION_RETRIES: u32 = 15;
 const ELECTION_PAUSE: Duration = Duration::from_millis(200);
@@ -268,25 +268,37 @@ impl Live {
     }
 
     fn apply_when_elected(&mut self, change: Change) -> Result<Outcome, LiveError> {
+        self.when_elected(|live| live.apply(change.clone()))
+    }
+
+    /// Sends a request that needs the DC, and repeats it while the cluster is electing one.
+    fn when_elected(
+        &mut self,
+        mut request: impl FnMut(&mut Self) -> Result<Outcome, LiveError>,
+    ) -> Result<Outcome, LiveError> {
         for _ in 0..ELECTION_RETRIES {
-            let outcome = self.apply(change.clone())?;
+            let outcome = request(self)?;
             if !is_retryable(ExitCode::from_code(outcome.code)) {
                 return Ok(outcome);
             }
             self.pause(ELECTION_PAUSE);
         }
-        self.apply(change)
+        request(self)
     }
 
     fn apply(&mut self, change: Change) -> Result<Outcome, LiveError> {
         Ok(self.runtime.block_on(self.client.apply(change)).map_err(failed)?.into_inner())
     }
 
+    /// Asks the local node daemon a question that travels as a change, and changes nothing.
+    pub fn ask(&mut self, question: Change) -> Result<Outcome, LiveError> {
+        self.apply(Change { caller: Some(self.caller.clone()), ..question })
+    }
+
     /// Fails if the access lists deny `right` to the caller. Changes nothing. An older daemon does
     /// not know the question, which then succeeds.
     pub fn check_right(&mut self, right: Right, patch: Option<&Element>) -> Result<(), LiveError> {
-        self.apply(Change {
-            caller: Some(self.caller.clone()),
+        self.ask(Change {
             action: right.action().to_owned(),
             xml: patch.map(Element::to_xml).unwrap_or_default(),
             ..Change::default()
@@ -325,13 +337,25 @@ impl Live {
         self.runtime.block_on(async { tokio::time::sleep(time).await });
     }
 
-    /// Waits until no transition is in progress. Returns `false` if `timeout` expires first.
+    /// Waits until no transition is in progress. Returns `false` if `timeout` expires first. Like a
+    /// change, the request outlasts a DC election or handover.
     ///
     /// # Errors
     /// Returns an error if the request fails, there is no DC, or a signal interrupts the wait.
     pub fn wait_idle(&mut self, timeout: Duration) -> Result<bool, LiveError> {
         self.writable()?;
-        let timeout_ms = u64::try_from(timeout.as_millis()).unwrap_or(u64::MAX);
+        let begin = Instant::now();
+        let outcome =
+            self.when_elected(|live| live.ask_idle(timeout.saturating_sub(begin.elapsed())))?;
+        match ExitCode::from_code(outcome.code) {
+            ExitCode::Ok => Ok(true),
+            ExitCode::Timeout => Ok(false),
+            _ => Err(LiveError::Failed(outcome.message)),
+        }
+    }
+
+    fn ask_idle(&mut self, timeout: Duration) -> Result<Outcome, LiveError> {
+        let timeout_ms = u64::try_from(timeout.as_micros().div_ceil(1_000)).unwrap_or(u64::MAX);
         let kind = wire::tools::action::Kind::WaitIdle(WaitIdle { timeout_ms });
         let action = Action { caller: Some(self.caller.clone()), kind: Some(kind) };
         let response = async {
@@ -340,12 +364,7 @@ impl Live {
                 () = interrupted() => Err(LiveError::Interrupted),
             }
         };
-        let outcome = self.runtime.block_on(response)?;
-        match ExitCode::from_code(outcome.code) {
-            ExitCode::Ok => Ok(true),
-            ExitCode::Timeout => Ok(false),
-            _ => Err(LiveError::Failed(outcome.message)),
-        }
+        self.runtime.block_on(response)
     }
 
     /// Queries, sets or deletes transient node attributes.
