@@ -74,6 +74,8 @@ enum Helper {
     HookRunner { call_file: PathBuf },
     #[command(hide = true)]
     Pengine,
+    #[command(hide = true, name = node::driver_process::ROLE)]
+    ProcedureDriver,
     #[command(hide = true, name = web::worker::ROLE)]
     WebWorker {
         /// The user to switch to before the request is read
@@ -162,6 +164,7 @@ impl Helper {
             Self::HookRunner { call_file } => pcsd::hook_runner::main(&call_file),
             Self::WebWorker { user: None } => web::worker::main(),
             Self::WebWorker { user: Some(user) } => exec::as_user::call(&user, web::worker::main),
+            Self::ProcedureDriver => exit_code(pcs_cli::drive_procedures()),
             Self::Pengine => finish(
                 node::scheduler::serve()
                     .map_err(|error| format!("the scheduler's pipe failed: {error}")),

@@ -103,6 +103,11 @@ fn complete(context: &mut Context, typed: &[&str]) -> Candidates {
             words.push(word);
         }
     }
+    match before.last().copied() {
+        Some("--hook") => return hooks(context, current),
+        Some("--check") => return Candidates::new(),
+        _ => {}
+    }
     if words.first() == Some(&"help") {
         words.remove(0);
     }
@@ -127,6 +132,13 @@ fn complete(context: &mut Context, typed: &[&str]) -> Candidates {
         word.starts_with(current) && word != current && word.starts_with('-') == option
     });
     found
+}
+
+/// Returns the hooks of this host whose names begin with `current`.
+fn hooks(context: &Context, current: &str) -> Candidates {
+    let entries = std::fs::read_dir(context.session.host().paths.hooks_dir()).into_iter().flatten();
+    let names = entries.flatten().filter_map(|entry| entry.file_name().into_string().ok());
+    names.filter(|name| name.starts_with(current)).map(|name| (name, "hook".to_owned())).collect()
 }
 
 fn words_of(text: &str) -> impl Iterator<Item = &str> {
@@ -299,6 +311,7 @@ fn from_document(
     let new = name.ends_with("create");
     if wants("<resource>")
         || wants("<resource-id>")
+        || (area == "cluster" && wants("<service>"))
         || (wants("<id>") && matches!(area, "resource" | "stonith" | "status" | "tag"))
     {
         for element in below("resources").filter(|e| kinds.contains(&e.name()) && !new) {

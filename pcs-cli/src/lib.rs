@@ -83,6 +83,20 @@ pub fn run(argv: &[String]) -> i32 {
     if !context.flush() && code == 0 { 1 } else { code }
 }
 
+/// Carries out drills and rolling restarts for the node daemon, and returns the exit status.
+pub fn drive_procedures() -> i32 {
+    let host = context::local_host();
+    let endpoint =
+        client::live::Endpoint::new(host.paths.node_socket(), admin::procedure::DRIVER_CLIENT);
+    match admin::procedure::drive(admin::Host { endpoint, ..host }) {
+        Ok(()) | Err(admin::Error::NotRunning { .. }) => 0,
+        Err(error) => {
+            context::print_error(&format!("procedure-driver: {error}"));
+            1
+        }
+    }
+}
+
 /// With `--if-plan`, runs the command as a plan first, and fails if the fingerprint differs.
 fn confirm_plan(context: &Context) -> Cli {
     let Some(shown) = context.arguments.value("--if-plan").filter(|_| !context.has("--help"))

@@ -39,7 +39,9 @@ pub(crate) const MULTI_HOST_COMMANDS: &[&str] = &[
     "cluster disable",
     "cluster enable",
     "cluster doctor",
+    "cluster drill",
     "cluster report",
+    "cluster rolling-restart",
     "cluster setup",
     "config restore",
     "dr set-recovery-site",
@@ -242,6 +244,8 @@ const OTHERS: &[Step] = &[
     fails(0, "pcs booth config ser3", &["connect to ser3"]),
     succeeds(0, "pcs cluster report /run/report", &["ser2: Collected", "ser3"]),
     fails(0, "pcs cluster doctor", &["ser3 cannot be checked"]),
+    fails(0, "pcs cluster drill --yes", &["ser3"]),
+    fails(0, "pcs cluster rolling-restart --yes", &["ser3"]),
     succeeds(3, "pcs cluster setup there ser4 totem token=1000 --start --wait=90", &[]),
     fails(0, "pcs dr set-recovery-site ser4", &["connect to ser3"])
         .then(3, "pcs dr config", &["not configured"])

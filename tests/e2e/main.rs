@@ -57,6 +57,7 @@ mod own_agents;
 mod partition;
 mod plans;
 mod problems;
+mod procedures;
 #[path = "../common/program.rs"]
 mod program;
 mod quorum;
@@ -138,6 +139,7 @@ fn scenarios() -> Vec<Scenario> {
         hosts_steps::TESTS,
         daemons::TESTS,
         upkeep::TESTS,
+        procedures::TESTS,
         clones::TESTS,
         database::TESTS,
         bundles::TESTS,

@@ -16,6 +16,7 @@ pub(crate) enum Need {
 pub(crate) const BZIP2: Need = Need::Program("bzip2", "bzip2");
 pub(crate) const CURL: Need = Need::Program("curl", "curl");
 pub(crate) const NFTABLES: Need = Need::Program("nft", "nftables");
+pub(crate) const PING: Need = Need::Program("ping", "iputils-ping");
 pub(crate) const PROCPS: Need = Need::Program("pgrep", "procps");
 pub(crate) const PYTHON: Need = Need::Program("python3", "python3");
 pub(crate) const QNETD: Need = Need::Check(lab::qnetd::missing);

@@ -5,5 +5,5 @@ pub mod core;
 mod shell;
 pub mod wire;
 
-pub use shell::{main, marker, scheduler};
+pub use shell::{driver_process, main, marker, scheduler};
 pub use stonithd::runner as fence_runner;

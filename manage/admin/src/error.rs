@@ -146,6 +146,8 @@ pub enum Error {
     #[error(transparent)]
     History(#[from] crate::history::HistoryError),
     #[error(transparent)]
+    Procedure(#[from] crate::procedure::ProcedureError),
+    #[error(transparent)]
     Undo(#[from] crate::undo::UndoError),
     #[error("{}", self.with_advice(.0))]
     Resource(#[from] ResourceError),

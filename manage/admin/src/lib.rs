@@ -75,6 +75,7 @@ mod moves;
 mod node_address;
 mod overrides;
 pub mod plan;
+pub mod procedure;
 pub mod progress;
 pub mod qnetd;
 pub mod quorum;

@@ -100,6 +100,15 @@ impl Votes {
         }
     }
 
+    /// Adjusts the votes for a node that leaves in order. In a pair with `auto_tie_breaker`, it
+    /// hands over the tie-breaking role.
+    pub(crate) fn after_orderly_stop(mut self, info: &LiveInfo) -> Self {
+        self.wins_tie_breaker |= (self.total, self.expected) == (1, 2)
+            && info.quorate
+            && info.membership.quorum.auto_tie_breaker;
+        self
+    }
+
     pub(crate) fn is_quorate(self) -> bool {
         self.total >= self.needed || self.wins_tie_breaker || self.outvotes_device
     }

@@ -25,14 +25,25 @@ pub struct SignalGuard {
 impl SignalGuard {
     /// Starts blocking the signals. If one arrives, `message` is printed when the guard is dropped.
     pub fn new(message: String) -> Self {
+        Self::block(&SIGNALS, message)
+    }
+
+    /// Blocks only SIGINT, for a caller that reacts to it with [`Self::take_signal`].
+    pub fn for_interrupt() -> Self {
+        Self::block(&[Signal::SIGINT], "the command has already ended".to_owned())
+    }
+
+    /// Returns `true` if a signal was pending, which then no longer terminates the process.
+    pub fn take_signal(&self) -> bool {
+        self.is_signal_pending() && self.signals.wait().is_ok()
+    }
+
+    fn block(all: &[Signal], message: String) -> Self {
         let ignored = ignored();
         let mut signals = SigSet::empty();
         // Leave out signals that are ignored, for example because of `nohup` or `&`. They must not
         // interrupt the command.
-        SIGNALS
-            .into_iter()
-            .filter(|signal| !ignored(*signal))
-            .for_each(|signal| signals.add(signal));
+        all.iter().filter(|signal| !ignored(**signal)).for_each(|signal| signals.add(*signal));
         match signals.thread_block() {
             Ok(()) => Self { signals, message },
             Err(_) => Self { signals: SigSet::empty(), message },

@@ -29,7 +29,7 @@ const INTERVAL: Duration = Duration::from_millis(2);
 const SCRIPT: &str = r#"#!/bin/sh
 # Takes the power from a host of this lab. Parameters come on the input.
 switch=@SWITCH@
-action= target= on_board=
+action= target= on_board= boots=
 [ "$1 $2" != "-o metadata" ] || action=metadata
 while [ -z "$action" ] && read -r line; do lines="$lines
 $line"; done
@@ -38,6 +38,7 @@ for line in $lines; do
     action=*) action=${line#*=};;
     port=*) target=${line#*=};;
     on_board=*) on_board=${line#*=};;
+    boots=*) boots=${line#*=};;
     esac
 done
 case "$action" in
@@ -50,6 +51,7 @@ metadata)
 <parameter name="action" unique="0" required="1"><content type="string" default="reboot"/><shortdesc lang="en">What is done</shortdesc></parameter>
 <parameter name="port" unique="0" required="1"><content type="string"/><shortdesc lang="en">The host</shortdesc></parameter>
 <parameter name="on_board" unique="0" required="0"><content type="string"/><shortdesc lang="en">Whether the host's power supply is also that of the device</shortdesc></parameter>
+<parameter name="boots" unique="0" required="0"><content type="string"/><shortdesc lang="en">Anything: the action reboot also switches the host on again</shortdesc></parameter>
 </parameters>
 <actions><action name="on" automatic="0"/><action name="off"/><action name="reboot"/><action name="status"/>
 <action name="list"/><action name="monitor"/><action name="metadata"/><action name="validate-all"/></actions>
@@ -74,7 +76,8 @@ off | reboot)
     [ ! -e "$switch/slow" ] || sleep "$(cat "$switch/slow")"
     # process numbers repeat after a reboot
     request=$(cat /proc/sys/kernel/random/uuid)
-    printf '%s\n' "$target" "$(hostname)" > "$switch/new-$request"
+    [ "$action" = reboot ] || boots=
+    printf '%s\n' "$target" "$(hostname)" "$boots" > "$switch/new-$request"
     mv "$switch/new-$request" "$switch/requests/$request"
     while [ ! -e "$switch/done/$request" ]; do sleep 0.005; done
     echo "Success: $target has no power";;
@@ -213,6 +216,11 @@ fn serve(directory: &Path, note: &impl Fn(&str)) {
             let _forgotten = fs::write(directory.join("hosts").join(host), "");
         }
         note(host);
+        if let Some(lab) =
+            directory.parent().filter(|_| lines.next().is_some_and(|boots| !boots.is_empty()))
+        {
+            crate::reboots::switch_on(lab, host);
+        }
         if let Ok(mut journal) = fs::OpenOptions::new().append(true).open(directory.join("journal"))
         {
             let _recorded = journal.write_all(format!("{by} {host} fence end\n").as_bytes());

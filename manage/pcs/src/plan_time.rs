@@ -208,6 +208,25 @@ impl Schedule {
         let starts = of(&["start"]).filter_map(span).map(|(_, end)| end).max()?;
         starts.checked_sub(stops)
     }
+
+    /// Returns the time from the first `down` operation of some resources to their last `up`
+    /// operation, and `true` if the durations of these operations are known. Returns `None` if there
+    /// is no `up` operation. Without a `down` operation, the time counts from the beginning.
+    pub fn outage(
+        &self,
+        is_part: impl Fn(&str) -> bool,
+        [down, up]: [&str; 2],
+    ) -> Option<(u64, bool)> {
+        let own = || self.operations.iter().filter(|one| is_part(&one.resource));
+        let spans = |task| {
+            own().filter(move |one| one.task == task).filter_map(|one| self.spans.get(&one.id))
+        };
+        let end = spans(up).map(|(_, end)| *end).max()?;
+        let begin = spans(down).map(|(begin, _)| *begin).min().unwrap_or(0);
+        let is_known =
+            own().all(|one| one.ms.is_some() || ![down, up].contains(&one.task.as_str()));
+        Some((end.saturating_sub(begin), is_known))
+    }
 }
 
 fn operation(action: &Element, inputs: Vec<String>, times: &Times<'_>) -> Operation {

@@ -38,6 +38,7 @@ pub mod node_text;
 pub mod nodes;
 pub mod order_cycle;
 pub mod problem;
+pub mod procedure;
 pub mod promotion;
 mod remedies;
 pub mod remote_nodes;

@@ -1,7 +1,7 @@
 //! Runs the commands that describe an action: parses them, asks what is missing, has the session
 //! perform the action, and prints the result.
 
-mod prompts;
+pub(crate) mod prompts;
 mod report;
 mod safe_disable;
 

@@ -40,7 +40,7 @@ fn is_confirmed(context: &Context) -> bool {
     context.force() || context.has("--yes")
 }
 
-fn ask() -> Cli<bool> {
+pub(crate) fn ask() -> Cli<bool> {
     let answer =
         hosts::prompt_line("Type 'yes' or 'y' to proceed, anything else to cancel", false)?;
     Ok(matches!(answer.trim(), "yes" | "y"))

@@ -3,11 +3,13 @@
 pub(crate) mod cib;
 pub(crate) mod config;
 mod doctor;
+mod procedure;
 pub(crate) mod report;
 pub(crate) mod users;
 
 use admin::hosts::{Fields, RemoteHost};
 use pcs::cluster::protocol::Request;
+use status::procedure::Kind;
 
 use crate::context::{Cli, Context, Failure, fail};
 use crate::hosts::{self, progress};
@@ -27,6 +29,8 @@ pub(crate) fn run(context: &mut Context, words: &[String]) -> Cli {
         "uidgid" => users::run(context, rest),
         "report" => report::run(context, rest),
         "doctor" => doctor::run(context, rest),
+        "drill" => procedure::run(context, Kind::Drill, rest),
+        "rolling-restart" => procedure::run(context, Kind::RollingRestart, rest),
         "authkey" => config::authkey(context, rest),
         "certkey" if context.is_live() => {
             context.deprecated(

@@ -33,6 +33,8 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("cluster", "edit", "[scope=<section> | --config]", "Edit the configuration with $EDITOR"),
     ("cluster", "verify", "[--full]", "Check the configuration"),
     ("cluster", "doctor", "[--output-format=json|text]", "Check all nodes for problems that could prevent a recovery"),
+    ("cluster", "drill", "[<service>...] [--fence] [--check=<command>] [--wait=<n>] [--plan | --yes] [--output-format=json|text] | --resume [--check=<command>] [--wait=<n>] [--plan | --yes] | --abort [--force] | --follow | --report", "Prove the failover: move each service to each node that may run it and back, and with --fence, fence each node. Reports outages and faults"),
+    ("cluster", "rolling-restart", "[<node>...] [--hook=<name>] [--reboot] [--check=<command>] [--wait=<n>] [--plan | --yes] [--output-format=json|text] | --resume [--check=<command>] [--wait=<n>] [--plan | --yes] | --abort [--force] | --follow | --report", "Empty one node at a time, run a hook from /etc/systole/hooks there, restart its cluster software or its host, and wait until it is back"),
     ("cluster", "report", "[--from=<time> [--to=<time>]] [--local] [--overwrite] <dest>", "Collect logs and other diagnostic data from all nodes in an archive"),
     ("config", "", "[show] [--show-secrets] [--output-format=cmd|json|text]", "Show the whole configuration"),
     ("config", "backup", "[<file>] [--force]", "Write keys, corosync.conf and configuration to an archive, or to stdout"),

@@ -25,6 +25,9 @@ pub enum Entry {
     Ticket(TicketEntry),
     /// A change of the members of a lockspace. It needs feature level 3.
     Lockspace(model::lockspace::Entry),
+    /// A request about a drill or a rolling restart, as `status::procedure::Entry`. It needs feature
+    /// level 4.
+    Procedure(serde_json::Value),
 }
 
 /// A configuration change, validated on a copy of the CIB before it was proposed.

@@ -257,6 +257,13 @@ impl NodeCore {
             Ok(Applied::Ticket(transition)) => {
                 self.notify_tickets(now, tickets::Event::Applied(*transition), out)
             }
+            Ok(Applied::Procedure(Ok(()))) => {}
+            Ok(Applied::Procedure(Err(refusal))) => {
+                let pending = proposal.and_then(|id| self.log.requests.take(id));
+                if let Some(Pending::Procedure(requester)) = pending {
+                    self.respond(requester, super::procedures::refused(&refusal), out);
+                }
+            }
             Err(error) => {
                 self.stop_log(now, &error.to_string(), out);
                 return;
@@ -284,6 +291,7 @@ impl NodeCore {
         let options = crmd::core::options::Options::read(&config, now.wall);
         let before = std::mem::replace(&mut self.policy, Policy::from(&options));
         self.policy.executor_limits.has_grants = tickets::needs_tickets(&config);
+        self.policy.has_holds = status::procedure::holds::has_any(&config);
         if !before.has_fence_device && !self.doubted_nodes().is_empty() {
             // The first device makes old doubts count. The nodes' pcsd may clear them.
             self.await_absent_nodes(now, self.policy.dc_deadtime_ms);
@@ -324,6 +332,9 @@ impl NodeCore {
                     self.respond(requester, outcome, out);
                 }
             }
+            Some(Pending::Procedure(requester)) => {
+                self.respond(requester, self.procedure_done(), out)
+            }
             // A daemon that has restarted meanwhile may run resources again.
             Some(Pending::Leave(node, daemon)) => {
                 if daemon == self.incarnation_of(node) {
@@ -359,6 +370,7 @@ impl NodeCore {
                     self.respond(requester, refusal(&reason), out);
                 }
             }
+            Some(Pending::Procedure(requester)) => self.respond(requester, refusal(&reason), out),
             Some(Pending::Leave(node, _)) => self.leave_refused(now, node, &reason),
             Some(Pending::Succession) => self.log.succession.end(),
             Some(Pending::HandOver) => {

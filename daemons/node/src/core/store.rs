@@ -1,5 +1,6 @@
 //! The state machine of the replicated log: the configuration, a record for each node of whether it
-//! may run resources, the tickets, the lockspaces, and the version of the entry format (feature level).
+//! may run resources, the tickets, the lockspaces, the record of drills and rolling restarts, and the
+//! version of the entry format (feature level).
 //!
 //! `committed` is the CIB according to the log. The head is that CIB plus this leader's uncommitted
 //! proposals, so each change is built and validated on the CIB it will be applied to. A node that
@@ -22,6 +23,7 @@ use cib::tree_digest::{TreeDigests, is_tree_digest};
 use crmd::core::entry::{ConfigPatch, Entry, NodeRecord, RecordState};
 use model::NodeId;
 use model::lockspace::{self as lockspaces, Table as LockspaceTable};
+use status::procedure::{self, Ledger};
 
 use super::tickets::{TicketTable, TicketTransition};
 
@@ -73,6 +75,8 @@ pub enum Applied {
     Ticket(Box<TicketTransition>),
     /// The members of a lockspace changed, or the entry had no effect.
     Lockspace(Option<lockspaces::Transition>),
+    /// A request about a drill or a rolling restart was applied, or no longer fits.
+    Procedure(Result<(), procedure::Refusal>),
 }
 
 /// The replicated state that all voters agree on.
@@ -88,6 +92,7 @@ pub struct Store {
     records: BTreeMap<NodeId, NodeRecord>,
     tickets: Arc<TicketTable>,
     lockspaces: Arc<LockspaceTable>,
+    procedures: Arc<Ledger>,
     feature_level: u32,
     /// The previous CIB and the last applied change, kept until `take_change` is called.
     change: Option<(Arc<Element>, Arc<ConfigPatch>)>,
@@ -121,6 +126,8 @@ struct Snapshot {
     with_tickets: Option<(u32, TicketTable)>,
     #[serde(default, skip_serializing_if = "model::is_default")]
     lockspaces: LockspaceTable,
+    #[serde(default, skip_serializing_if = "model::is_default")]
+    procedures: Ledger,
 }
 
 /// Returns the CIB with which every replicated log starts.
@@ -161,6 +168,7 @@ impl Store {
             records,
             tickets: Arc::default(),
             lockspaces: Arc::default(),
+            procedures: Arc::default(),
             feature_level,
             change: None,
             digests,
@@ -231,6 +239,10 @@ impl Store {
     /// Returns the members of all lockspaces. Each change gives a new `Arc`.
     pub fn lockspaces(&self) -> &Arc<LockspaceTable> {
         &self.lockspaces
+    }
+
+    pub(super) fn procedures(&self) -> &Ledger {
+        &self.procedures
     }
 
     /// Returns the version of the entry format that all nodes are known to understand.
@@ -326,6 +338,11 @@ impl Store {
                 Ok(Applied::Ticket(Box::new(transition)))
             }
             Entry::Lockspace(entry) => Ok(Applied::Lockspace(self.apply_lockspace(&entry))),
+            Entry::Procedure(entry) => {
+                let entry = serde_json::from_value(entry);
+                let entry = entry.map_err(|e| StoreError::Unreadable(e.to_string()))?;
+                Ok(Applied::Procedure(Arc::make_mut(&mut self.procedures).apply(entry)))
+            }
         }
     }
 
@@ -393,6 +410,7 @@ impl Store {
             feature_level: (!needs_level_3).then_some(self.feature_level),
             with_tickets: needs_level_3.then(|| (self.feature_level, (*self.tickets).clone())),
             lockspaces: (*self.lockspaces).clone(),
+            procedures: (*self.procedures).clone(),
         };
         serde_json::to_vec(&snapshot).unwrap_or_default()
     }
@@ -417,6 +435,7 @@ impl Store {
         let mut restored = Self::of(document, records, feature_level);
         restored.tickets = Arc::new(tickets);
         restored.lockspaces = Arc::new(snapshot.lockspaces);
+        restored.procedures = Arc::new(snapshot.procedures);
         restored.bytes = snapshot.document.len();
         if !snapshot.digest.is_empty() {
             let document = Arc::clone(&restored.committed);

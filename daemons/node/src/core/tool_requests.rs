@@ -11,6 +11,7 @@ use crmd::core::{self as controller, Now};
 use membership::raft::Offer;
 use model::{ExitCode, NodeId, NodeName, OperationName, ResourceId};
 use status::live::Wait;
+use status::procedure::ledger;
 
 use super::interface::{LogProgress, Output};
 use super::message::{
@@ -29,6 +30,12 @@ impl NodeCore {
         out: &mut Vec<Output>,
     ) {
         match request {
+            ToolRequest::Change(change) if change.action == ledger::READ_ACTION => {
+                out.push(Output::Reply { id, outcome: self.read_procedures(&change) });
+            }
+            ToolRequest::Change(change) if change.action == ledger::CHANGE_ACTION => {
+                self.route_procedure(now, id, change, out);
+            }
             ToolRequest::Change(change) => self.route_change(now, id, change, out),
             ToolRequest::Act { caller: _, action: Action::Leave { all } } => {
                 self.leaving.shutdown_for_tool(now.monotonic, id, all);
@@ -237,6 +244,9 @@ impl NodeCore {
         if self.duty() != Duty::Dc {
             let outcome = self.change_without_dc(now, &change, out);
             return self.respond(requester, outcome, out);
+        }
+        if change.action == ledger::CHANGE_ACTION {
+            return self.propose_procedure(now, requester, &change, out);
         }
         if change.action == model::ticket::CHANGE_ACTION {
             let event = super::tickets::Event::Decide { requester, change, from };

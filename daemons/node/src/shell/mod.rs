@@ -12,6 +12,7 @@ mod conf;
 mod deleted_files;
 mod disk;
 mod dlm_link;
+pub mod driver_process;
 mod event_writer;
 mod executor_link;
 mod existing_cib;

@@ -21,6 +21,7 @@ use super::clock::Clock;
 use super::conf;
 use super::disk::{Batch, FileWrite, LogDone};
 use super::dlm_link::DlmLink;
+use super::driver_process::DriverProcess;
 use super::executor_link::{ExecutorInput, ExecutorLink};
 use super::fence_agents::FenceAgents;
 use super::heartbeats::GroupInput;
@@ -77,6 +78,7 @@ pub(super) struct Daemon {
     io: Components,
     clock: Clock,
     ticks: Ticks,
+    driver: DriverProcess,
     /// The background jobs on the CIB that would block the event loop.
     jobs: JoinSet<JobDone>,
     /// The time of the next check of this host, relative to the daemon's start.
@@ -89,7 +91,8 @@ impl Daemon {
     pub(super) fn new(core: NodeCore, clock: Clock, io: Components) -> Self {
         let (ticks, jobs) = (Ticks::default(), JoinSet::new());
         let next_host_check = Duration::from_millis(FACTS_INTERVAL_MS);
-        Self { core, io, clock, ticks, jobs, next_host_check, leaving: None }
+        let driver = DriverProcess::default();
+        Self { core, io, clock, ticks, driver, jobs, next_host_check, leaving: None }
     }
 
     /// Runs the event loop until this node has left or the daemon must exit.
@@ -169,6 +172,7 @@ impl Daemon {
         self.io.planner.log_remarks();
         self.check_host();
         let now = self.clock.elapsed();
+        self.driver.poll(now, self.core.needs_driver());
         if self.io.sbd.is_due(now) {
             self.report_health(now);
             self.announce_watchdog();

@@ -9,8 +9,9 @@ const MAY_HAVE_VALUE: [&str; 2] = ["--wait", "--watch"];
 /// Short options that take a value.
 const SHORT_VALUED: [(char, &str); 4] = [('f', "-f"), ('o', "-o"), ('p', "-p"), ('u', "-u")];
 
-/// A function that returns each long option, and `true` if it requires a value.
-type KnownOptions = fn() -> Box<dyn Iterator<Item = (&'static str, bool)>>;
+/// A function that returns each long option, and `true` if it requires a value. The second function
+/// returns `true` for an option that may be abbreviated.
+type KnownOptions = (fn() -> Box<dyn Iterator<Item = (&'static str, bool)>>, fn(&str) -> bool);
 
 /// A parsed command line.
 #[derive(Clone, Debug, Default)]
@@ -95,14 +96,15 @@ impl Arguments {
         name: &str,
         value: Option<String>,
         rest: &mut impl Iterator<Item = &'a String>,
-        known: KnownOptions,
+        (known, may_abbreviate): KnownOptions,
     ) -> Result<(), String> {
         let typed = format!("--{name}");
         let (option, takes_value) = match known().find(|(option, _)| *option == typed) {
             Some(found) => found,
             None => {
-                let mut candidates: BTreeMap<_, _> =
-                    known().filter(|(option, _)| option.starts_with(&typed)).collect();
+                let mut candidates: BTreeMap<_, _> = known()
+                    .filter(|(option, _)| option.starts_with(&typed) && may_abbreviate(option))
+                    .collect();
                 match candidates.pop_first() {
                     Some(one) if candidates.is_empty() => one,
                     Some(_) => return Err(format!("option --{name} not a unique prefix")),
@@ -202,7 +204,19 @@ mod tests {
 
     fn parse(line: &str) -> Result<Arguments, String> {
         let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
-        Arguments::parse_allowing_repeats(&words, || Box::new(crate::syntax::long_options()))
+        Arguments::parse_allowing_repeats(
+            &words,
+            (|| Box::new(crate::syntax::long_options()), |_| true),
+        )
+    }
+
+    #[test]
+    fn newer_options_leave_the_abbreviations_of_older_ones_alone() {
+        let parse = |word: &str| Arguments::parse(&[word.to_owned()]);
+        assert!(
+            parse("--fo").unwrap().has("--force") && parse("--follow").unwrap().has("--follow")
+        );
+        assert!(parse("--foll").is_err());
     }
 
     #[test]

@@ -16,11 +16,19 @@ const OTHER_OPTIONS: &str = "--addr0= --addr1= --all --apply --as-cluster --asyn
     --show-secrets --skip-offline --start --to= --token= --transport= --version --wait --watch \
     --xml= --yes";
 
+/// The options that must be spelled out. An abbreviation that a released version accepts for another
+/// option would otherwise become ambiguous.
+const UNABBREVIATED: &str = "--abort --check= --fence --follow --hook= --reboot --report --resume";
+
+fn may_abbreviate(option: &str) -> bool {
+    UNABBREVIATED.split(' ').all(|word| word.trim_end_matches('=') != option)
+}
+
 /// Returns each long option of any command, and `true` if it requires a value. An option can occur
 /// several times.
 pub fn long_options() -> impl Iterator<Item = (&'static str, bool)> {
-    let other =
-        OTHER_OPTIONS.split(' ').map(|word| (word.trim_end_matches('='), word.ends_with('=')));
+    let words = OTHER_OPTIONS.split(' ').chain(UNABBREVIATED.split(' '));
+    let other = words.map(|word| (word.trim_end_matches('='), word.ends_with('=')));
     let of_actions = commands().flat_map(Command::options);
     other.chain(of_actions.filter(|(name, _)| name.starts_with("--")))
 }
@@ -28,7 +36,7 @@ pub fn long_options() -> impl Iterator<Item = (&'static str, bool)> {
 impl Arguments {
     /// Parses a command line.
     pub fn parse(argv: &[String]) -> Result<Self, ArgumentError> {
-        Self::parse_with(argv, || Box::new(long_options()))
+        Self::parse_with(argv, (|| Box::new(long_options()), may_abbreviate))
     }
 }
 

@@ -21,6 +21,16 @@ impl Session {
             }
             return self.simulate_fencing(node, action);
         }
+        let mut result = self.request_fencing(node, action);
+        if let Err(Error::Refused { message, .. }) = &mut result {
+            let advice = self.restart_advice(node).unwrap_or_default();
+            *message = format!("unable to fence '{node}': {message}{advice}");
+        }
+        result
+    }
+
+    /// Like [`Self::fence`], but an error has only the fencer's reason.
+    pub(crate) fn request_fencing(&mut self, node: &str, action: FenceAction) -> Result {
         let request = Fence {
             target: node.to_owned(),
             action: if action == FenceAction::Off { "off" } else { "reboot" }.to_owned(),
@@ -28,14 +38,7 @@ impl Session {
             delay_ms: Some(0),
             tolerance_ms: 0,
         };
-        let mut result =
-            self.ask_fencer(Kind::Fence(request), &format!("unable to fence '{node}'")).map(drop);
-        if let Err(Error::Refused { message, .. }) = &mut result
-            && let Some(advice) = self.restart_advice(node)
-        {
-            message.push_str(&advice);
-        }
-        result
+        self.ask_fencer(Kind::Fence(request), "").map(drop)
     }
 
     /// Returns the advice for a guest node, which needs no fence device.
@@ -108,7 +111,8 @@ impl Session {
         }
     }
 
-    /// Sends a request, and returns the message of a successful response.
+    /// Sends a request, and returns the message of a successful response. An error begins with
+    /// `failure`, unless that is empty.
     fn ask_fencer(&mut self, request: Kind, failure: &str) -> Result<String> {
         let (code, reason) = match self.cluster()?.act(request) {
             Ok(outcome) => (ExitCode::from_code(outcome.code), outcome.message),
@@ -117,6 +121,7 @@ impl Session {
         if code == ExitCode::Ok {
             return Ok(reason);
         }
-        Err(Error::Refused { message: format!("{failure}: {reason}"), code })
+        let message = if failure.is_empty() { reason } else { format!("{failure}: {reason}") };
+        Err(Error::Refused { message, code })
     }
 }

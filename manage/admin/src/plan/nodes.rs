@@ -100,13 +100,9 @@ impl Session {
             Some(info) => Votes::of_cluster(info, &tie_breaker(self.host()), stays),
             None => Votes::of_status(&status, stays),
         };
-        // In a two-node cluster with `auto_tie_breaker`, the remaining node keeps quorum, because a
-        // node that stops cleanly hands over the tie-breaking role.
-        votes.wins_tie_breaker |= event == NodeEvent::Stop
-            && (votes.total, votes.expected) == (1, 2)
-            && info
-                .as_ref()
-                .is_some_and(|info| info.quorate && info.membership.quorum.auto_tie_breaker);
+        if let Some(info) = info.as_ref().filter(|_| event == NodeEvent::Stop) {
+            votes = votes.after_orderly_stop(info);
+        }
         let mut problems = Vec::from_iter(quorum_loss(votes).filter(|_| status.quorate));
         let all = members(&status);
         let rest: Vec<String> = all.iter().filter(|name| stays(name, true)).cloned().collect();

@@ -139,7 +139,7 @@ impl Session {
 }
 
 /// Adds what only the daemons know to a copy of the CIB, so that it reads as it does on the DC.
-fn add_live_marks(cib: &mut cib::Element, info: &LiveInfo) -> Result {
+pub(crate) fn add_live_marks(cib: &mut cib::Element, info: &LiveInfo) -> Result {
     crate::fenced::mark_down(cib, info)?;
     crate::fenced::mark_unreachable(cib, info);
     crate::replicas::mark_reconnecting(cib, &[]);

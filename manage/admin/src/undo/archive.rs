@@ -9,17 +9,22 @@ use cib::Element;
 use cib::tree_digest::{TreeDigests, is_tree_digest};
 use model::journal::{TAKE_OVER_CLIENT, split_client};
 use status::change_records::{self, ChangeRecord, Revision};
+use status::procedure::Kind;
 
 use super::error::UndoError;
 use crate::ConfigVersion;
+use crate::procedure::DRIVER_CLIENT;
 
 pub(super) fn version_of(revision: &Revision) -> ConfigVersion {
     ConfigVersion { admin_epoch: revision.admin_epoch, epoch: revision.epoch }
 }
 
+/// Returns `true` for a change of a daemon, and for a hold of a drill or a rolling restart.
 fn is_by_cluster(record: &ChangeRecord) -> bool {
-    matches!(split_client(&record.client).1, "node" | "controller" | TAKE_OVER_CLIENT)
-        && cib::acl::is_exempt(&record.user)
+    let client = split_client(&record.client).1;
+    let is_daemon = matches!(client, "node" | "controller" | TAKE_OVER_CLIENT | DRIVER_CLIENT);
+    (is_daemon && cib::acl::is_exempt(&record.user))
+        || [Kind::Drill, Kind::RollingRestart].iter().any(|kind| kind.command() == client)
 }
 
 /// The changes that this node has recorded.

@@ -79,6 +79,10 @@ pub enum ProblemKind {
     FileSystemWithdrawn,
     /// A shared volume has grown, and has or may have its old size on a node.
     VolumeNotRefreshed,
+    /// A drill or a rolling restart is in progress.
+    ProcedureRunning,
+    /// A drill or a rolling restart has stopped, and waits to be resumed or aborted.
+    ProcedureStopped,
 
     // The following kinds, and `NoQuorum`, are reported by the controller as conditions that it
     // waits for.
@@ -190,6 +194,12 @@ pub enum ProblemKind {
     FenceDeviceDisabled,
     /// The fencing history does not show that a fence device has ever fenced successfully.
     FenceDeviceUntested,
+    /// No drill has proved the fencing of a node or the failover of a service with the present
+    /// configuration.
+    NotProved,
+    /// A drill has proved the fencing of nodes or the failover of services with the present
+    /// configuration. This needs no action.
+    Proved,
     /// Two nodes would fence each other at the same moment.
     FenceRace,
     /// `no-quorum-policy` is `ignore`.

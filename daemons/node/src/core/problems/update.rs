@@ -64,6 +64,7 @@ impl NodeCore {
         let mut all: Vec<Problem> =
             derived.map(|one| Problem { reporters: vec![self.name_of(me)], ..one }).collect();
         all.extend(sharing::merge(reported));
+        all.extend(self.procedures().current().and_then(|run| run.problem()));
         all.sort_by_key(|problem| problem.is_event);
         all
     }

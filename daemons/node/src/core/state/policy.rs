@@ -17,6 +17,8 @@ pub(in crate::core) struct Policy {
     /// The value of `maintenance-mode`.
     pub(in crate::core) is_in_maintenance: bool,
     pub(in crate::core) has_fence_device: bool,
+    /// `true` if the configuration has a constraint or a standby of a drill or a rolling restart.
+    pub(in crate::core) has_holds: bool,
     /// `true` if a device cuts nodes off from their storage and leaves them running.
     pub(in crate::core) unfencing: bool,
     pub(in crate::core) startup_fencing: bool,
@@ -41,6 +43,7 @@ impl Default for Policy {
             has_watchdog: false,
             is_in_maintenance: false,
             has_fence_device: false,
+            has_holds: false,
             unfencing: false,
             startup_fencing: true,
             dc_deadtime_ms: 0,
@@ -66,6 +69,7 @@ impl From<&Options> for Policy {
             has_watchdog: is_set("have-watchdog"),
             is_in_maintenance: options.maintenance,
             has_fence_device: options.has_fence_device,
+            has_holds: false,
             unfencing: options.unfencing,
             startup_fencing: options.startup_fencing,
             dc_deadtime_ms: options.dc_deadtime_ms,

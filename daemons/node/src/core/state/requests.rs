@@ -27,6 +27,8 @@ pub(in crate::core) enum Pending {
     FeatureLevel,
     /// A change of the members of a lockspace.
     Lockspace(model::lockspace::Entry),
+    /// A request about a drill or a rolling restart.
+    Procedure(Requester),
     /// A node's graceful departure.
     Leave(NodeId, Option<Incarnation>),
     /// A leadership transfer before this node leaves.
@@ -83,6 +85,7 @@ impl LogRequests {
         self.open.values_mut().rev().find_map(|pending| match pending {
             Pending::Change { also, .. } => Some(also),
             Pending::Record { .. }
+            | Pending::Procedure(_)
             | Pending::TicketUpkeep
             | Pending::FeatureLevel
             | Pending::Lockspace(_)
@@ -100,6 +103,7 @@ impl LogRequests {
             Pending::Change { requester: first, also, .. } => {
                 first == requester || also.iter().any(|(other, _)| other == requester)
             }
+            Pending::Procedure(own) => own == requester,
             Pending::Record { .. }
             | Pending::TicketUpkeep
             | Pending::FeatureLevel

@@ -9,6 +9,7 @@ mod given_up;
 mod halves;
 mod leaving;
 mod liveness;
+mod procedures;
 mod remote_links;
 mod remote_visits;
 mod returning;

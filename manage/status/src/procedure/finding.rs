@@ -1,0 +1,275 @@
+//! The reasons for which a run is refused or stops, and the observations that it reports.
+
+use std::fmt;
+
+use model::Interval;
+use serde::{Deserialize, Serialize};
+
+use super::run::Operation;
+
+/// A condition for which a run waits.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "for", rename_all = "snake_case")]
+pub enum Awaited {
+    Idle,
+    Stop { node: String },
+    Boot { node: String },
+    Join { node: String },
+    Replicas { service: String },
+}
+
+/// An obstacle, a surprise or an observation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Finding {
+    // The following kinds prevent a step.
+    /// The status shows this problem.
+    Unhealthy {
+        problem: String,
+    },
+    NodeAbsent {
+        node: String,
+    },
+    /// This node is in maintenance, or else the whole cluster.
+    Maintenance {
+        node: Option<String>,
+    },
+    QuorumLoss {
+        node: String,
+    },
+    /// The step would leave these resources stopped or without a promoted instance.
+    LastCopy {
+        node: String,
+        resources: Vec<String>,
+    },
+    /// These resources do not leave the node, for example because they are unmanaged.
+    NotEmptied {
+        node: String,
+        resources: Vec<String>,
+    },
+    /// The step would interrupt services that its plan has not shown.
+    PlanChanged {
+        services: Vec<String>,
+    },
+    HostUnreachable {
+        node: String,
+        reason: String,
+    },
+    HookUnavailable {
+        node: String,
+        hook: String,
+        reason: Option<String>,
+    },
+    CannotReboot {
+        node: String,
+    },
+
+    // The following kinds stop a run during a step.
+    OperationFailed {
+        operation: Operation,
+        reason: String,
+    },
+    NotMoved {
+        service: String,
+        node: String,
+    },
+    ServiceDown {
+        resources: Vec<String>,
+    },
+    /// A node has left that the step should not have touched, or not yet.
+    NodeLost {
+        node: String,
+    },
+    FencingFailed {
+        node: String,
+        reason: String,
+    },
+    /// The nodes `others` have gone down during the fencing of `node`.
+    WrongNodeDown {
+        node: String,
+        others: Vec<String>,
+    },
+    /// A fencing was confirmed, but the host still has its boot ID.
+    NotRebooted {
+        node: String,
+    },
+    HookFailed {
+        node: String,
+        hook: String,
+        reason: String,
+        output: String,
+        log: String,
+    },
+    /// The cluster or a host has refused a request of the run.
+    RequestFailed {
+        reason: String,
+    },
+    /// A user has removed the constraint or the standby of the run.
+    HoldRemoved,
+    /// A user has put the node in standby, so that its replicas cannot return.
+    LeftInStandby {
+        node: String,
+    },
+    /// The checking command fails after the step. `node` is the node that the step was about.
+    CheckFailed {
+        node: String,
+        reason: String,
+    },
+    /// The process that runs the checking command has not reported.
+    CheckerLost {
+        node: String,
+    },
+    TimedOut {
+        awaited: Awaited,
+        limit_ms: u64,
+    },
+
+    // The following kinds are only reported.
+    NearTimeout {
+        operation: Operation,
+        duration_ms: u64,
+        timeout_ms: u64,
+    },
+    Unplanned {
+        operation: Operation,
+    },
+    Omitted {
+        operation: Operation,
+    },
+}
+
+impl Finding {
+    /// Returns `true` if the finding is only a difference from the predicted operations.
+    pub fn is_difference(&self) -> bool {
+        matches!(self, Self::Unplanned { .. } | Self::Omitted { .. })
+    }
+}
+
+impl fmt::Display for Awaited {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Idle => f.write_str("the cluster has not become idle"),
+            Self::Stop { node } => write!(f, "the cluster on {node} has not stopped"),
+            Self::Boot { node } => write!(f, "pcsd on {node} has not responded after a boot"),
+            Self::Join { node } => write!(f, "{node} has not joined the cluster"),
+            Self::Replicas { service } => {
+                write!(f, "the replicas of {service} have not become ready for a promotion")
+            }
+        }
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unhealthy { problem } => write!(f, "the cluster is not healthy: {problem}"),
+            Self::NodeAbsent { node } => {
+                write!(f, "{node} is not online; 'pcs status' says why")
+            }
+            Self::Maintenance { node: Some(node) } => {
+                write!(f, "{node} is in maintenance. To end that: pcs node unmaintenance {node}")
+            }
+            Self::Maintenance { node: None } => f.write_str(
+                "the cluster is in maintenance mode. To end that: pcs property set maintenance-mode=false",
+            ),
+            Self::QuorumLoss { node } => {
+                write!(f, "the other nodes would have no quorum without {node}")
+            }
+            Self::LastCopy { node, resources } => write!(
+                f,
+                "no other node than {node} can take over {}; 'pcs resource explain {} \
+                 --node-down={node}' says why",
+                resources.join(", "),
+                resources.first().map_or("ID", String::as_str)
+            ),
+            Self::NotEmptied { node, resources } => write!(
+                f,
+                "the cluster does not move {} away from {node}; 'pcs resource explain {}' says why",
+                resources.join(", "),
+                resources.first().map_or("ID", String::as_str)
+            ),
+            Self::PlanChanged { services } => write!(
+                f,
+                "the next step would now interrupt {}, which its plan has not shown",
+                services.join(", ")
+            ),
+            Self::HostUnreachable { node, reason } => {
+                write!(f, "pcsd on {node} is needed, and cannot be used: {reason}")
+            }
+            Self::HookUnavailable { node, hook, reason: Some(reason) } => {
+                write!(f, "the hook '{hook}' cannot run on {node}: {reason}")
+            }
+            Self::HookUnavailable { node, hook, reason: None } => {
+                write!(f, "{node} has no hook '{hook}'; put it into /etc/systole/hooks there")
+            }
+            Self::CannotReboot { node } => {
+                write!(f, "{node} has neither systemd nor a program 'reboot'")
+            }
+            Self::OperationFailed { operation, reason } => write!(
+                f,
+                "the {operation} failed: {reason}. Repair that, and clear what remains of the \
+                 failure: pcs resource cleanup {}",
+                operation.resource
+            ),
+            Self::NotMoved { service, node } => write!(
+                f,
+                "{service} does not move to {node}; 'pcs resource explain {service}' says why"
+            ),
+            Self::ServiceDown { resources } => {
+                write!(f, "no node has taken over {}", resources.join(", "))
+            }
+            Self::NodeLost { node } => {
+                write!(f, "{node} has left the cluster unexpectedly; see 'pcs status history'")
+            }
+            Self::FencingFailed { node, reason } => write!(
+                f,
+                "{node} could not be fenced: {reason}. Check its device: pcs stonith config"
+            ),
+            Self::WrongNodeDown { node, others } => write!(
+                f,
+                "{} went down when {node} was fenced. Check the outlets and cables of these nodes \
+                 against 'pcs stonith config'",
+                others.join(", ")
+            ),
+            Self::NotRebooted { node } => write!(
+                f,
+                "the fencing of {node} was reported as done, but {node} has kept running. Check \
+                 its outlet against 'pcs stonith config'"
+            ),
+            Self::HookFailed { node, hook, reason, output, log } => {
+                write!(f, "the hook '{hook}' failed on {node}: {reason}")?;
+                if !log.is_empty() {
+                    write!(f, ". Its output is in {log} there")?;
+                }
+                output.lines().try_for_each(|line| write!(f, "\n    {line}"))
+            }
+            Self::RequestFailed { reason } => write!(f, "a request failed: {reason}"),
+            Self::HoldRemoved => f.write_str("somebody has removed its standby or its constraint"),
+            Self::LeftInStandby { node } => write!(
+                f,
+                "somebody has put {node} in standby, so its replicas cannot return. To end that: \
+                 pcs node unstandby {node}"
+            ),
+            Self::CheckFailed { node, reason } => write!(
+                f,
+                "the check fails after the step on {node}, although the cluster reports success: \
+                 {reason}. Look for a firewall or a missing setting on {node}"
+            ),
+            Self::CheckerLost { node } => {
+                write!(f, "the command that runs the check on {node} has ended")
+            }
+            Self::TimedOut { awaited, limit_ms } => {
+                write!(f, "{awaited} within {}", Interval(*limit_ms).readable())
+            }
+            Self::NearTimeout { operation, duration_ms, timeout_ms } => write!(
+                f,
+                "the {operation} took {}, which is {} % of its timeout of {}",
+                Interval(*duration_ms).readable(),
+                duration_ms.saturating_mul(100) / timeout_ms.max(&1),
+                Interval(*timeout_ms).readable()
+            ),
+            Self::Unplanned { operation } => write!(f, "the {operation} was not in the plan"),
+            Self::Omitted { operation } => write!(f, "the planned {operation} did not happen"),
+        }
+    }
+}
