@@ -48,14 +48,10 @@ fn take_step(paths: &Paths, step: &Step) -> Result<(), RequestError> {
     ask_daemon(paths, Some(step)).map(drop)
 }
 
-/// Ends the last change, after the key was replaced while the cluster was stopped.
+/// Ends the last change, after the key was replaced while the cluster was stopped. The new record
+/// also tells this host's key from that of a host which has missed the replacement.
 pub(crate) fn supersede(paths: &Paths) -> Result<(), RequestError> {
-    let record = read_change_record(paths).map_err(RequestError::host)?;
-    if record == ChangeRecord::default() {
-        Ok(())
-    } else {
-        write_record(paths, &record.superseded())
-    }
+    write_record(paths, &read_change_record(paths).map_err(RequestError::host)?.superseded())
 }
 
 /// Returns `true` if this host still accepts the keys of an unfinished change.
@@ -172,6 +168,10 @@ mod tests {
         take_step(&paths, &accept()).unwrap();
         supersede(&paths).unwrap();
         assert!(!is_changing(&paths) && take_step(&paths, &accept()).is_err());
+
+        let (_root, paths) = host(|_| String::new());
+        supersede(&paths).unwrap();
+        assert!(read_change_record(&paths).unwrap().id.number > 0, "a skipped host has 0");
     }
 
     #[test]

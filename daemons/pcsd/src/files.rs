@@ -101,13 +101,15 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
         Ok(existing) => existing,
         Err(error) => return failed(&error),
     };
+    let is_key = request.kind == FileKind::CorosyncAuthkey;
+    // The same key still ends an unfinished change, whose other key is accepted until then.
+    let ends_change = is_key && request.rewrite_existing && crate::cluster_key::is_changing(paths);
     let code = match &existing {
-        Some(old) if *old == content => return done(FileCode::SameContent),
+        Some(old) if *old == content && !ends_change => return done(FileCode::SameContent),
         Some(_) if !request.rewrite_existing => return done(FileCode::Conflict),
         // The daemon would keep the old key, and its peers would fence it after its next restart.
         Some(_)
-            if request.kind == FileKind::CorosyncAuthkey
-                && std::os::unix::net::UnixStream::connect(paths.node_socket()).is_ok() =>
+            if is_key && std::os::unix::net::UnixStream::connect(paths.node_socket()).is_ok() =>
         {
             let message = "the key file cannot be replaced while the cluster runs; use 'pcs \
                            cluster authkey corosync' of this version, or stop the cluster first";
@@ -119,7 +121,8 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     if let Err(error) = store::write(&path, &content, mode) {
         return failed(&error);
     }
-    if request.kind == FileKind::CorosyncAuthkey
+    if is_key
+        && (existing.is_some() || ends_change)
         && let Err(error) = crate::cluster_key::supersede(paths)
     {
         return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };

@@ -206,10 +206,19 @@ pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
     context.supports(&["--force", "--request-timeout", "--skip-offline"])?;
     let content = match words {
         [kind] if kind == "corosync" => new_key()?,
-        [kind, file] if kind == "corosync" => std::fs::read(file)
-            .or_else(|error| fail(format!("Unable to read '{file}': {error}")))?,
+        [kind, file] if kind == "corosync" => {
+            read_key(file).or_else(|error| fail(format!("Unable to read '{file}': {error}")))?
+        }
         _ => return usage("authkey"),
     };
     let offline = hosts::offline(context);
     context.call(|session| session.replace_key(content, offline))
+}
+
+/// Reads a key file. A device such as /dev/urandom has no end, and is refused for its length.
+fn read_key(file: &str) -> std::io::Result<Vec<u8>> {
+    use std::io::Read as _;
+    const BYTES_MAX: u64 = 1 << 20;
+    let mut key = Vec::new();
+    std::fs::File::open(file)?.take(BYTES_MAX).read_to_end(&mut key).map(|_| key)
 }

@@ -139,7 +139,10 @@ impl Session {
             return Err(HostsError::KeyLength { length: key.len() }.into());
         }
         let nodes = self.key_holders(offline)?;
-        let (running, _unknown) = self.running_nodes(&nodes.reached)?;
+        let (running, unknown) = self.running_nodes(&nodes.reached)?;
+        if !unknown.is_empty() {
+            return Err(HostsError::Requests(unknown).into());
+        }
         if running.is_empty() {
             // Older versions support this, too.
             self.write_files(&nodes.reached, &[(FileKind::CorosyncAuthkey, key)])?;
