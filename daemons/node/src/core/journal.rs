@@ -150,6 +150,11 @@ impl Journal {
         event
     }
 
+    /// Returns the number of the last event that a node has recorded.
+    pub(super) fn last_number(&self, node: NodeId) -> Option<u64> {
+        self.seen.get(&node).copied()
+    }
+
     /// Adds an event. Returns `true` if the event is new.
     pub(super) fn insert(&mut self, event: Event) -> bool {
         let seen = self.seen.entry(event.by).or_default();

@@ -51,7 +51,8 @@ impl NodeCore {
             && !self.is_leaving()
     }
 
-    /// Responds with this node's copy of the ledger.
+    /// Responds with this node's copy of the ledger. The message is the number of its last event, by
+    /// which a driver knows whether the event files are complete.
     pub(super) fn read_procedures(&self, change: &Change) -> Outcome {
         if let Err(outcome) = self.may_read_all(&change.caller) {
             return outcome;
@@ -63,7 +64,9 @@ impl NodeCore {
         } else {
             serde_json::to_string(ledger).unwrap_or_default()
         };
-        Outcome { xml, ..Outcome::done() }
+        let last_event = self.journal.last_number(self.settings.me);
+        let message = last_event.map(|number| number.to_string()).unwrap_or_default();
+        Outcome { xml, message, ..Outcome::done() }
     }
 
     /// Sends a local tool's request to the DC, whose version may not know such requests.

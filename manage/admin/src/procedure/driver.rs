@@ -27,6 +27,9 @@ const SERVICE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The number of bytes that are first read from the end of the event files.
 const EVENT_BYTES: u64 = 32 << 10;
 
+/// The time after which the driver goes on without the newest events, for example on a full disk.
+const EVENT_LAG_MAX: Duration = Duration::from_secs(30);
+
 impl From<Error> for Failure {
     fn from(error: Error) -> Self {
         let reason = error.to_string().replace('\n', ": ");
@@ -41,8 +44,12 @@ impl From<Error> for Failure {
 /// Fails if the node daemon cannot be asked. If it still runs, it starts a new driver.
 pub fn drive(host: Host) -> Result {
     let (parent, begin) = (parent_id(), Instant::now());
-    let mut shell =
-        Shell { session: Session::new(Source::Cluster, host), ledger: None, is_busy: false };
+    let mut shell = Shell {
+        session: Session::new(Source::Cluster, host),
+        ledger: None,
+        is_busy: false,
+        lagging_since: None,
+    };
     let (mut driver, mut last_change) = (Driver::default(), (None, begin));
     let now = || Monotonic(begin.elapsed().as_millis().try_into().unwrap_or(u64::MAX));
     while parent_id() == parent {
@@ -75,6 +82,8 @@ struct Shell {
     ledger: Option<Ledger>,
     /// `true` if the cluster had work at the last poll.
     is_busy: bool,
+    /// The time since which the cluster has been idle, and the files have lacked its newest event.
+    lagging_since: Option<Instant>,
 }
 
 impl Shell {
@@ -104,7 +113,14 @@ impl Shell {
             false => Hosts::new(),
         };
         let events = recent_events(self.session.host(), ledger.current());
-        let cluster = self.session.observe()?;
+        let mut cluster = self.session.observe()?;
+        // A step is measured from the event files, so the cluster is not idle until they are written.
+        let last: Option<u64> = self.session.ask_for_ledger(Some(ledger))?.message.parse().ok();
+        let own = events.iter().filter(|event| event.by.0 == cluster.info.local_id);
+        let is_lagging = !cluster.info.busy && own.map(|event| event.number).max() < last;
+        self.lagging_since = is_lagging.then(|| self.lagging_since.unwrap_or_else(Instant::now));
+        cluster.info.busy |=
+            self.lagging_since.is_some_and(|since| since.elapsed() < EVENT_LAG_MAX);
         self.is_busy = cluster.info.busy;
         if is_replaced(&cluster.info) || !(ledger.needs_driver() || holds::has_any(&cluster.cib)) {
             return Ok(None);

@@ -120,9 +120,7 @@ impl Session {
         if !self.is_live() {
             return Err(Error::NeedsCluster);
         }
-        let base = known.as_ref().map(|ledger| ledger.revision.to_string()).unwrap_or_default();
-        let question = Change { action: READ_ACTION.to_owned(), base, ..Change::default() };
-        let json = accepted(self.cluster()?.ask(question)?)?.xml;
+        let json = self.ask_for_ledger(known.as_ref())?.xml;
         if !json.is_empty() {
             let invalid = |error: serde_json::Error| {
                 client::live::LiveError::InvalidResponse(error.to_string())
@@ -130,6 +128,12 @@ impl Session {
             *known = Some(serde_json::from_str(&json).map_err(invalid)?);
         }
         Ok(())
+    }
+
+    fn ask_for_ledger(&mut self, known: Option<&Ledger>) -> Result<wire::tools::Outcome> {
+        let base = known.map(|ledger| ledger.revision.to_string()).unwrap_or_default();
+        let question = Change { action: READ_ACTION.to_owned(), base, ..Change::default() };
+        accepted(self.cluster()?.ask(question)?)
     }
 
     /// Returns the last run of a kind.
