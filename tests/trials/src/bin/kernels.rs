@@ -8,7 +8,8 @@ use lab::LabError;
 use lab::console::{own_arguments, report_error, run_in_lab};
 use trials::kernels::{
     balancer, fetch_new_kernel, imported_servers, keepalived, make_system, missing, move_over,
-    package, power, quorum_device, remote_upgrade, services, shared, sites, storage, watchdog,
+    package, power, quorum_device, remote_upgrade, rolling_restart, services, shared, sites,
+    storage, watchdog,
 };
 
 /// Tries on hosts with kernels of their own what namespaces cannot show. Needs root.
@@ -76,6 +77,8 @@ enum KernelTest {
         #[arg(value_parser = existing)]
         next: Option<PathBuf>,
     },
+    /// One command patches and reboots a pair with a replicated PostgreSQL; then a hook fails
+    RollingRestart(Hosts),
     /// NFS, iSCSI and systemd units: each recovers from a fault and a lost host
     Services {
         #[command(flatten)]
@@ -156,6 +159,9 @@ fn run(test: KernelTest) -> Result<(), LabError> {
             &hosts.package,
             next.as_ref().unwrap_or(&hosts.package),
         ),
+        KernelTest::RollingRestart(hosts) => {
+            rolling_restart::run_test(&hosts.directory, &hosts.package)
+        }
         KernelTest::Services { hosts, name } => {
             services::run_test(&hosts.directory, &hosts.package, &name.unwrap_or_default())
         }

@@ -13,6 +13,7 @@ pub mod package;
 pub mod power;
 pub mod quorum_device;
 pub mod remote_upgrade;
+pub mod rolling_restart;
 pub mod services;
 pub mod shared;
 pub mod sites;
