@@ -108,17 +108,19 @@ impl StepEvents {
         self.ended().filter(|one| !one.is_recurring).count()
     }
 
-    /// Returns the first failed operation. When a node with resources is fenced, the monitors of
+    /// Returns the first failed operations. When a node with resources is fenced, the monitors of
     /// their peers and connections may notice that, which is no surprise.
-    pub(crate) fn failure(&self, task: &Task) -> Option<Finding> {
+    pub(crate) fn failures(&self, task: &Task) -> impl Iterator<Item = Finding> {
         let ignores_monitors = matches!(task, Task::Fence { is_emptied: false, .. });
-        self.ended().filter(|one| !(ignores_monitors && one.is_recurring)).find_map(|one| {
+        let finding = |one: Ended<'_>| {
             let reason = match one.failure? {
                 (result, "") => result.to_owned(),
                 (result, reason) => format!("{result} ({reason})"),
             };
             Some(Finding::OperationFailed { operation: one.operation, reason })
-        })
+        };
+        let counted = self.ended().filter(move |one| !(ignores_monitors && one.is_recurring));
+        counted.filter_map(finding).take(FINDINGS_MAX)
     }
 
     /// Returns the time at which the fencing of a node was confirmed.
@@ -276,8 +278,8 @@ impl StepEvents {
         };
         let done: BTreeSet<Operation> =
             self.ended().map(|one| one.operation).filter(is_compared).collect();
-        let unplanned = done.difference(&baseline.operations).cloned().take(FINDINGS_MAX);
-        let omitted = baseline.operations.difference(&done).cloned().take(FINDINGS_MAX);
+        let unplanned = done.difference(&baseline.operations).take(FINDINGS_MAX).cloned();
+        let omitted = baseline.operations.difference(&done).take(FINDINGS_MAX).cloned();
         let unplanned = unplanned.map(|operation| Finding::Unplanned { operation });
         unplanned.chain(omitted.map(|operation| Finding::Omitted { operation })).collect()
     }

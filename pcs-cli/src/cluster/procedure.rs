@@ -255,7 +255,7 @@ impl Watch {
                 }
             }
             self.abort_on_interrupt(context, kind);
-            std::thread::sleep(POLL_PAUSE);
+            admin::procedure::pause(POLL_PAUSE);
         }
     }
 

@@ -50,7 +50,7 @@ impl Checker {
         let outcome = loop {
             match first.poll(FIRST_TIMEOUT) {
                 Some(outcome) => break outcome,
-                None => std::thread::sleep(TICK),
+                None => super::pause(TICK),
             }
         };
         outcome.map_err(ProcedureError::CheckFails)?;

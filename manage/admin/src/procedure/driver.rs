@@ -59,7 +59,7 @@ pub fn drive(host: Host) -> Result {
             last_change = (revision, Instant::now());
         }
         if effects.is_empty() {
-            std::thread::sleep((last_change.1.elapsed() / 10).clamp(POLL_PAUSE, POLL_PAUSE_MAX));
+            super::pause((last_change.1.elapsed() / 10).clamp(POLL_PAUSE, POLL_PAUSE_MAX));
         }
         for effect in effects.into_iter().filter(|_| parent_id() == parent) {
             let result = shell.perform(effect);
@@ -70,7 +70,7 @@ pub fn drive(host: Host) -> Result {
             };
             driver.handle(now(), event, &mut Vec::new());
             if result.is_err() {
-                std::thread::sleep(POLL_PAUSE);
+                super::pause(POLL_PAUSE);
             }
         }
     }

@@ -77,7 +77,7 @@ pub struct Proposal {
 #[derive(Debug, thiserror::Error)]
 pub enum ProcedureError {
     #[error("the {kind} cannot begin: {refusal}")]
-    Refused { kind: Kind, refusal: Refusal },
+    Refused { kind: Kind, refusal: Box<Refusal> },
     #[error("{0}")]
     Busy(status::procedure::Refusal),
     #[error("{0}")]
@@ -149,7 +149,7 @@ impl Session {
         on_step: impl FnMut(usize),
     ) -> Result<Proposal> {
         let kind = request.work.kind();
-        let refused = |refusal| ProcedureError::Refused { kind, refusal };
+        let refused = |refusal| ProcedureError::Refused { kind, refusal: Box::new(refusal) };
         let resumes = self.admit_work(&request.work)?;
         // A cluster without a DC is refused below, with its reason.
         drop(self.cluster()?.wait_idle(IDLE_TIMEOUT));
@@ -227,9 +227,11 @@ impl Session {
             if let Some(obstacle) =
                 tasks().find_map(|task| procedure::host_obstacle(&hosts, task, &plan.settings))
             {
-                return Err(
-                    ProcedureError::Refused { kind: plan.kind, refusal: obstacle.into() }.into()
-                );
+                return Err(ProcedureError::Refused {
+                    kind: plan.kind,
+                    refusal: Box::new(obstacle.into()),
+                }
+                .into());
             }
         }
         if !tasks().any(|task| matches!(task, Task::Fence { .. })) {
@@ -300,6 +302,12 @@ impl Session {
         };
         cib::resources::primitives(&cib).filter_map(cib::Element::id).flat_map(of).collect()
     }
+}
+
+/// Blocks between two polls of a run.
+#[expect(clippy::disallowed_methods, reason = "the callers poll in a thread without a runtime")]
+pub fn pause(time: Duration) {
+    std::thread::sleep(time);
 }
 
 /// Returns the run of this kind that is active or stopped.

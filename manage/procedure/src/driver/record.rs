@@ -157,17 +157,23 @@ impl Poll<'_> {
     pub(super) fn finish(&self) -> Effect {
         let cluster = self.facts.cluster;
         let begun = self.run.plan.steps.iter().take(self.run.position.step + 1);
-        let touched: Vec<&String> =
-            begun.flat_map(|step| &step.expected).map(|one| &one.service).collect();
+        let mut result = self.result(false);
+        if let Some(result) = &mut result {
+            let failures = self.events.failures(self.task);
+            result.findings.extend(failures.filter(|one| Some(one) != self.run.surprise.as_ref()));
+        }
+        let expected = begun.flat_map(|step| &step.expected).map(|one| &one.service);
+        let measured = result.iter().flat_map(|result| &result.outages).map(|one| &one.service);
+        let touched: Vec<String> = expected.chain(measured).cloned().collect();
         let services = services::all(cluster.status()).into_iter();
         let services = services
-            .filter(|one| touched.contains(&&one.id) || !one.is_whole && self.was_present(one));
+            .filter(|one| touched.contains(&one.id) || (!one.is_whole && self.was_present(one)));
         let services =
             services.map(|one| (one.id, if one.is_whole { one.nodes } else { Vec::new() }));
         self.record(|advance| {
             let is_aborted = self.run.state == State::Aborting;
             advance.state = if is_aborted { State::Aborted } else { State::Stopped };
-            advance.result = self.result(false);
+            advance.result = result;
             // A later abort must not count the time in between.
             advance.position.baseline = None;
             advance.left = Some(Left { absent: cluster.absent(), services: services.collect() });

@@ -53,7 +53,7 @@ impl Poll<'_> {
 
     fn incident(&self) -> Option<Finding> {
         self.node_loss()
-            .or_else(|| self.events.failure(self.task))
+            .or_else(|| self.events.failures(self.task).next())
             .or_else(|| self.facts.cluster.maintenance())
     }
 

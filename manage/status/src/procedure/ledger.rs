@@ -239,12 +239,23 @@ impl Run {
         Ok(())
     }
 
+    /// Returns `true` if the run has stopped without learning the result of its hook.
+    pub(super) fn may_run_hook(&self) -> bool {
+        self.state == State::Stopped
+            && self.plan.settings.hook.is_some()
+            && self.position.holds.standby.is_some()
+            && matches!(self.surprise, Some(Finding::HostUnreachable { .. }))
+    }
+
     fn abort(&mut self, is_forced: bool) -> Result<(), Refusal> {
         if matches!(self.state, State::Done | State::Aborted) {
             return Err(Refusal::Outdated);
         }
         if is_forced || self.state == State::Stopped {
             (self.position.phase, self.position.holds.pin) = (Phase::Undo, None);
+        }
+        if !is_forced && self.may_run_hook() {
+            self.position.phase = Phase::Hook;
         }
         self.state = State::Aborting;
         Ok(())
@@ -315,6 +326,20 @@ mod tests {
         apply(&mut ledger, Request::Abort { number: 1, is_forced: false }).unwrap();
         assert_eq!(apply(&mut ledger, stop(1, None)), Err(Refusal::Outdated));
         assert_eq!(ledger.runs[0].state, State::Aborting);
+    }
+
+    #[test]
+    fn an_abort_waits_for_a_hook_whose_result_is_unknown() {
+        let phase = |is_forced| {
+            let mut ledger = begun();
+            apply(&mut ledger, stop(1, Some("b"))).unwrap();
+            let (node, reason) = ("b".to_owned(), "refused".to_owned());
+            ledger.runs[0].surprise = Some(Finding::HostUnreachable { node, reason });
+            ledger.runs[0].plan.settings.hook = Some("apt".to_owned());
+            apply(&mut ledger, Request::Abort { number: 1, is_forced }).unwrap();
+            ledger.runs[0].position.phase
+        };
+        assert_eq!([phase(false), phase(true)], [Phase::Hook, Phase::Undo]);
     }
 
     #[test]
