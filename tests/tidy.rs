@@ -612,6 +612,7 @@ const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
             "daemons/node/src/shell/bootstrap.rs",
             "base/exec/src/log/file.rs",
             "daemons/node/src/shell/event_writer.rs",
+            "daemons/pcsd/src/upkeep/runner.rs",
             "lrmd/src/shell.rs",
             "lrmd/src/state_files.rs",
             "daemons/node/src/shell/move_over.rs",

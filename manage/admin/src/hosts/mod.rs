@@ -19,6 +19,7 @@ mod external;
 mod failure;
 mod files;
 mod joining;
+mod key_messages;
 mod links;
 mod lockspace_error;
 mod lockspaces;
@@ -40,7 +41,6 @@ pub use auth::AuthRequest;
 pub use auth_error::{AuthError, AuthFailure};
 pub use client::hosts::node_names;
 pub use client::peers::{Fields, PcsdError, RemoteHost};
-pub use cluster_key::{KeyChangeError, KeyProgress};
 pub use conf::ConfChange;
 pub use device::{
     DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,
@@ -54,6 +54,7 @@ pub use failure::{
     OfflineChange,
 };
 pub use joining::JoinedNode;
+pub use key_messages::{KeyChangeError, KeyProgress};
 pub use lockspace_error::LockspaceError;
 pub use nodes::{AddNodeRequest, NodeRemoval, RemoveNodesRequest};
 pub use progress::HostProgress;

@@ -5,6 +5,7 @@
 
 mod check;
 mod driver;
+mod error;
 mod hosts;
 mod notes;
 pub(crate) mod proofs;
@@ -13,7 +14,7 @@ use std::time::Duration;
 
 use client::live::with_empty_status;
 use model::ExitCode;
-use procedure::plan::{Planned, Planner, Refusal, Usual};
+use procedure::plan::{Planned, Planner, Usual};
 use procedure::{Cluster, Indispensable};
 use status::live::LiveInfo;
 use status::procedure::ledger::{CHANGE_ACTION, READ_ACTION};
@@ -26,6 +27,7 @@ use wire::tools::Change;
 
 pub use check::Checker;
 pub use driver::drive;
+pub use error::ProcedureError;
 pub use notes::Note;
 pub use proofs::{Ability, ProofState, ProofStatus};
 
@@ -71,30 +73,6 @@ pub struct Proposal {
     /// The stopped run that the plan continues.
     pub resumes: Option<Run>,
     pub notes: Vec<Note>,
-}
-
-/// The reason why a run cannot begin, continue or be found. Nothing was changed.
-#[derive(Debug, thiserror::Error)]
-pub enum ProcedureError {
-    #[error("the {kind} cannot begin: {refusal}")]
-    Refused { kind: Kind, refusal: Box<Refusal> },
-    #[error("{0}")]
-    Busy(status::procedure::Refusal),
-    #[error("{0}")]
-    Unsupported(model::feature::Refusal),
-    #[error(
-        "the fence devices of {node} only cut it off from its storage, so no boot ID can prove \
-         them; test them by hand, as 'Test it' in fencing.md describes"
-    )]
-    OnlyStorageFencing { node: String },
-    #[error("this cluster has had no {0}")]
-    NoRun(Kind),
-    #[error("the last {0} has ended; see 'pcs cluster {command} --report'", command = .0.command())]
-    Ended(Kind),
-    #[error("the unfinished run is a {0}, so use 'pcs cluster {command}'", command = .0.command())]
-    OtherKind(Kind),
-    #[error("the check already fails before anything has moved: {0}")]
-    CheckFails(String),
 }
 
 impl Work {
