@@ -156,17 +156,22 @@ fn confirm(context: &Context, kind: Kind) -> Cli {
 
 fn abort(context: &mut Context, kind: Kind) -> Cli {
     let is_forced = context.force();
-    let number = context.call(|session| session.abort_procedure(kind, is_forced))?;
-    let before = context.call(|session| session.last_run(kind))?;
+    let before = context.call(|session| session.abort_procedure(kind, is_forced))?;
+    if is_forced && (before.position.phase == Phase::Hook || before.may_run_hook()) {
+        context.warn("The hook may still be running, and services may now move to its node");
+    }
     let watch = Watch {
-        first: (number, 0),
+        first: (before.number, 0),
         shown: before.position.step,
-        awaits_abort: true,
+        before_abort: Some(before),
         ..Watch::default()
     };
     let run = watch.until_end(context, kind)?;
     if !context.as_json(|| run.to_json())? {
         context.print_lines(&run.conclusion());
+    }
+    if run.state == State::Stopped {
+        return fail(format!("the {kind} was not aborted, because its hook may still be running"));
     }
     Ok(())
 }
@@ -200,8 +205,8 @@ fn conclude(context: &mut Context, run: &Run, lines: &[String]) -> Cli {
 struct Watch {
     /// The number and the attempt of the run. This node may not have received them yet.
     first: (u64, u32),
-    /// `true` if a stopped run is about to be aborted.
-    awaits_abort: bool,
+    /// The run as it was before an abort, which this node may not have received yet.
+    before_abort: Option<Run>,
     /// The number of steps whose results have been printed.
     shown: usize,
     /// `true` if the title of the next step has been printed.
@@ -234,8 +239,7 @@ impl Watch {
                 Some(run) => {
                     last_seen = Instant::now();
                     self.show(context, run);
-                    if !run.state.is_active() && !(self.awaits_abort && run.state == State::Stopped)
-                    {
+                    if !run.state.is_active() && self.before_abort.as_ref() != Some(run) {
                         return Ok(run.clone());
                     }
                     self.check(context, run);

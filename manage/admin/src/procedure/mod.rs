@@ -236,11 +236,12 @@ impl Session {
         })
     }
 
-    /// Asks the last run of a kind to end, and returns its number. With `is_forced`, it does not
-    /// wait for a hook or for the return of a node.
-    pub fn abort_procedure(&mut self, kind: Kind, is_forced: bool) -> Result<u64> {
-        let number = unfinished(&self.procedures()?, kind)?.number;
-        self.request_procedure(&Request::Abort { number, is_forced })
+    /// Asks the last run of a kind to end, and returns it as it was before. With `is_forced`, it
+    /// does not wait for a hook or for the return of a node.
+    pub fn abort_procedure(&mut self, kind: Kind, is_forced: bool) -> Result<Run> {
+        let run = unfinished(&self.procedures()?, kind)?.clone();
+        self.request_procedure(&Request::Abort { number: run.number, is_forced })?;
+        Ok(run)
     }
 
     /// Reports the observations of a [`Checker`] for the step that `run` is verifying.

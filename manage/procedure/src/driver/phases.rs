@@ -25,6 +25,9 @@ const POWER_OFF_MS: u64 = 5_000;
 /// The time for which the log may be unwritable before the run starts its node again.
 const WITHOUT_LOG_MS: u64 = 10_000;
 
+/// The time for which an abort waits for a host that does not report the state of its hook.
+const SILENT_HOOK_MS: u64 = 30_000;
+
 /// The time in which the checking command must report.
 const REPORT_MS: u64 = 60_000;
 
@@ -166,7 +169,8 @@ impl Poll<'_> {
             Some(self.give_up(Finding::HookFailed { node, hook, reason, output, log }))
         };
         let is_gone = self.facts.hook.is_none() && !self.facts.cluster.is_member(node);
-        let is_late = self.hook_silent_ms >= self.run.plan.settings.wait_ms;
+        let is_late = self.hook_silent_ms >= self.run.plan.settings.wait_ms
+            || (self.run.state == State::Aborting && self.hook_silent_ms >= SILENT_HOOK_MS);
         match self.facts.hook {
             _ if is_gone || self.has_booted(node) => failed("its host went down", "", ""),
             Some(HookState::Failed { reason, output, log }) => failed(reason, output, log),
@@ -185,7 +189,7 @@ impl Poll<'_> {
                 let reason =
                     error.map_or("it does not report the state of the hook", String::as_str);
                 let (node, reason) = (node.to_owned(), reason.to_owned());
-                is_late.then(|| self.give_up(Finding::HostUnreachable { node, reason }))
+                is_late.then(|| self.lose_hook(Finding::HostUnreachable { node, reason }))
             }
         }
     }

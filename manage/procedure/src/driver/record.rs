@@ -55,6 +55,14 @@ impl Poll<'_> {
         })
     }
 
+    /// Stops a run whose hook may still be running. An abort fails too, so that the standby stays.
+    pub(super) fn lose_hook(&self, finding: Finding) -> Effect {
+        self.record(|advance| {
+            (advance.state, advance.surprise) = (State::Stopping, Some(finding));
+            self.begin_undo(advance);
+        })
+    }
+
     pub(super) fn undo(&self) -> Effect {
         self.record(|advance| self.begin_undo(advance))
     }

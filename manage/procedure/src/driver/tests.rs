@@ -223,6 +223,25 @@ fn the_limit_for_a_silent_host_counts_from_the_last_report_of_its_hook() {
 }
 
 #[test]
+fn only_a_forced_abort_ends_the_standby_of_a_node_whose_hook_is_silent() {
+    let mut bench = Bench::new(restart());
+    bench.reach(Phase::Hook);
+    bench.hook = None;
+    for (is_forced, state, standby) in [
+        (false, State::Stopped, Some("n2")),
+        (false, State::Stopped, Some("n2")),
+        (true, State::Aborted, None),
+    ] {
+        let start = bench.now;
+        bench.request(Request::Abort { number: 1, is_forced });
+        bench.finish();
+        assert_eq!(bench.run().state, state);
+        assert_eq!(Holds::read(&bench.cluster.cib).standby.as_deref(), standby);
+        assert!(bench.now.since(start) < WAIT_MS);
+    }
+}
+
+#[test]
 fn a_host_that_refuses_to_reboot_runs_the_cluster_again() {
     let mut bench = Bench::new(restart());
     bench.reach(Phase::Reboot);

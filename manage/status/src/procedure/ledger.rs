@@ -239,9 +239,9 @@ impl Run {
         Ok(())
     }
 
-    /// Returns `true` if the run has stopped without learning the result of its hook.
-    pub(super) fn may_run_hook(&self) -> bool {
-        self.state == State::Stopped
+    /// Returns `true` if the run stops without having learned the result of its hook.
+    pub fn may_run_hook(&self) -> bool {
+        matches!(self.state, State::Stopping | State::Stopped)
             && self.plan.settings.hook.is_some()
             && self.position.holds.standby.is_some()
             && matches!(self.surprise, Some(Finding::HostUnreachable { .. }))

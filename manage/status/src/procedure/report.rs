@@ -168,7 +168,11 @@ impl Run {
         let mut lines: Vec<String> = left.services.iter().map(place).collect();
         let absent = left.absent.iter();
         lines.extend(absent.map(|node| format!("{node} was not online: pcs cluster start {node}")));
-        lines.extend(self.may_run_hook().then(|| "the hook may still be running".to_owned()));
+        if self.may_run_hook() {
+            lines.push(
+                "the hook may still be running; without pcsd, an abort needs --force".to_owned(),
+            );
+        }
         lines.push(match &self.position.holds.standby {
             Some(node) => format!("{node} stays in standby until the run is resumed or aborted"),
             None => "no constraint or standby of the run remains".to_owned(),
