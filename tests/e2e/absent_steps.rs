@@ -269,6 +269,7 @@ const STOPPED: &[Step] = &[
     ),
     succeeds(0, "pcs cluster rename c --skip-offline", &["ser2: Succeeded"]),
     fails(0, "pcs cluster authkey corosync", &[SKIP]),
+    fails(0, "pcs cluster authkey sync", &[SKIP]),
     fails(0, "pcs cluster node rename-corosync ser2 second", &[SKIP])
         .then_absent(1, FILE, "second"),
     succeeds(0, "pcs cluster node rename-corosync ser2 second --skip-offline", &["Succeeded"])
