@@ -159,9 +159,12 @@ pub(super) fn interruptions(world: &mut World) -> TestResult {
     )?;
     let before = configuration(world, 0)?;
     let moving = "until pcs constraint --full | grep -q systole-drill; do sleep 0.05; done";
-    // A shell ignores SIGINT for its background jobs, so the drill runs in the foreground.
-    let line =
-        format!("({moving}; pcs cluster cib /run/saved.xml; kill -INT $$) & exec {DRILL} --yes");
+    // A shell ignores SIGINT for its background jobs, so the drill runs in the foreground. The
+    // tests themselves may be such a job, and the drill would inherit that.
+    let line = format!(
+        "({moving}; pcs cluster cib /run/saved.xml; kill -INT $$) & \
+         exec env --default-signal=INT {DRILL} --yes"
+    );
     world.expect_failure(
         0,
         &line,
