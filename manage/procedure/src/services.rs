@@ -147,10 +147,21 @@ pub(crate) fn promotable_nodes(status: &Status) -> BTreeMap<String, BTreeSet<Str
     status.resources.iter().filter(|top| is_promotable(top) && top.active).map(of_clone).collect()
 }
 
-/// Returns the primitives of services that are active on a node.
+/// Returns `true` if a resource or any of its parts is active on a node.
+fn has_part_on(resource: &ResourceStatus, node: &str) -> bool {
+    resource.nodes.iter().any(|name| name == node)
+        || resource.children.iter().any(|part| has_part_on(part, node))
+}
+
+/// Returns the primitives of services that are active on a node, and the bundles that have any
+/// part there. A replica's address can outlast its container.
 pub(crate) fn active_on(status: &Status, node: &str) -> Vec<String> {
     let is_here = |one: &status::services::Service<'_>| {
         one.instances.iter().any(|instance| instance.nodes.iter().any(|name| name == node))
     };
-    status::services::all(status).into_iter().filter(is_here).map(|one| one.id.to_owned()).collect()
+    let services = status::services::all(status).into_iter().filter(is_here).map(|one| one.id);
+    let is_bundle = |top: &&ResourceStatus| matches!(top.kind, ResourceKind::Bundle { .. });
+    let bundles = status.resources.iter().filter(is_bundle).filter(|top| has_part_on(top, node));
+    let ids: BTreeSet<&str> = services.chain(bundles.map(|top| top.id.as_str())).collect();
+    ids.into_iter().map(str::to_owned).collect()
 }

@@ -165,3 +165,8 @@ fn each_enumerated_procedure_survives_a_mishap_at_some_of_its_steps() {
         }
     }
 }
+
+#[test]
+fn a_restart_does_not_stop_a_node_that_still_has_the_address_of_a_bundle() {
+    assert_eq!(run(order(736, 1_000)).failure, None);
+}
