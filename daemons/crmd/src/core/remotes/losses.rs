@@ -364,6 +364,19 @@ impl Facts<'_> {
         }) && self.is_missing(node)
     }
 
+    /// Returns `true` if a remote node may run resources, and its router is a member that must be
+    /// fenced.
+    fn loses_router(&self, node: NodeId) -> bool {
+        let is_doomed = |router: NodeId| {
+            let member = self.members.get(router).filter(|one| one.is_silent());
+            member.is_some_and(|one| self.treatment(router, one) == Treatment::Fence)
+        };
+        self.router(node).is_some_and(is_doomed)
+            && !self.is_guest(node)
+            && !self.is_empty(node)
+            && !self.is_in_maintenance(node)
+    }
+
     /// Lets any cluster node connect to the remote nodes that would otherwise be fenced. Such a
     /// connection stays until the node is probed, because only then does its stop prove anything.
     ///
@@ -371,10 +384,10 @@ impl Facts<'_> {
     /// soon be an ordinary router.
     pub(super) fn show_needed_connections(&self, section: &mut Arc<Element>) {
         let is_settled = |node: &NodeId| {
-            let is_ignored = |one| self.treatment(*node, one) == Treatment::Ignore;
+            let is_given_up = |one| self.treatment(*node, one) != Treatment::Wait;
             match self.members.is_responsive(*node) {
                 true => !self.is_quarantined(*node),
-                false => self.members.get(*node).is_some_and(is_ignored),
+                false => self.members.get(*node).is_some_and(is_given_up),
             }
         };
         if self.duty() != Duty::Dc || !self.nodes.cluster_view().members.keys().all(is_settled) {
@@ -395,7 +408,7 @@ impl Facts<'_> {
                 && self.config.options().fencing
                 && self.hides_resources(node)
                 && self.has_mark(node, RemoteMark::Closed);
-            let value = if is_unknown || self.needs_connection(node) {
+            let value = if is_unknown || self.needs_connection(node) || self.loses_router(node) {
                 "true"
             } else if is_closed {
                 pengine::IF_ACTIVE

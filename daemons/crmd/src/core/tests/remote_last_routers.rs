@@ -59,6 +59,22 @@ fn a_node_in_standby_connects_only_to_stop_the_resources() {
 }
 
 #[test]
+fn a_node_in_standby_replaces_a_router_that_hangs() {
+    for fault in [Fault::Executor, Fault::Connection] {
+        let mut cluster = cluster("");
+        let node = cluster.id("ser2");
+        cluster.world.histories.remove(&node);
+        cluster.world.handle(Event::Unresponsive { node, fault });
+        cluster.run(500);
+        assert!(cluster.wants_fencing("ser2") && !cluster.wants_fencing("far"), "{fault:?}");
+        lose_router(&mut cluster);
+        cluster.run(60_000);
+        assert!(!cluster.wants_fencing("far"), "{fault:?}");
+        assert_eq!(cluster.next_calls(), "start far on ser1, stop web on far, stop far on ser1");
+    }
+}
+
+#[test]
 fn the_end_of_the_standby_brings_the_resources_back() {
     let mut cluster = cluster("");
     lose_router(&mut cluster);
