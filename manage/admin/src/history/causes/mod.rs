@@ -176,7 +176,8 @@ impl<'a> Tracer<'a> {
         }
         let gap_ms = plan.entry.time.unix_ms().abs_diff(last.entry.time.unix_ms());
         let may_have_ended = (is_takeover || !self.is_contiguous) && gap_ms > GAP_MAX_MS;
-        if !plan.reasons.iter().any(continues) {
+        // A node continues only its own plans, such as those that it made without quorum.
+        if predecessor.is_some() || !plan.reasons.iter().any(continues) {
             // A plan that leaves resources to a continuation has no event for its end.
             let has_results = work.open.values().all(|(id, _)| *id != last.entry.id);
             let is_done = has_results && last.actions.omitted == 0 && !fences(last.actions);

@@ -138,6 +138,19 @@ fn a_new_dc_continues_the_work_of_a_lost_one() {
 }
 
 #[test]
+fn a_new_dc_that_continues_its_own_plan_does_not_revive_the_work_of_a_lost_one() {
+    let reasons = [NEW_DC, "the previous plan was interrupted"];
+    let events = vec![
+        seen(change("web: priority=1"), 1, &ALL, true),
+        seen(plan(CHANGED, &[]), 1, &ALL, true),
+        seen(lost("ser1"), 2, &ALL[1..], true),
+        seen(took_over("ser2", true), 2, &ALL[1..], true),
+        seen(plan_for(&reasons, &["start web on ser2"]), 2, &ALL[1..], true),
+    ];
+    assert_eq!(cause_after(events, "start web on ser2").unwrap(), "ser1 was lost");
+}
+
+#[test]
 fn of_two_lost_nodes_the_one_that_ran_the_resource_is_the_cause() {
     let events = vec![
         operation("start", "web", "ser2", 0),
