@@ -1,4 +1,4 @@
-//! Tests the requests with which a rolling restart runs a hook and reboots a host.
+//! Tests the requests with which a run starts a hook, and takes a host down.
 
 use serde_json::{Value, json};
 
@@ -7,11 +7,16 @@ use crate::needs::CURL;
 use crate::scenario::{Scenario, scenario};
 use crate::world::{TestResult, World, ensure};
 
-pub(crate) const TESTS: &[Scenario] =
-    &[scenario("a_hook_outlives_pcsd_and_a_stopped_host_reboots_once", || {
+pub(crate) const TESTS: &[Scenario] = &[
+    scenario("a_host_that_a_run_takes_down_starts_the_cluster_by_itself", || {
+        World::with_cluster(2, 1, comeback)
+    })
+    .needs(&[CURL]),
+    scenario("a_hook_outlives_pcsd_and_a_stopped_host_reboots_once", || {
         World::with_cluster(2, 1, hook_and_reboot)
     })
-    .needs(&[CURL])];
+    .needs(&[CURL]),
+];
 
 /// A hook that waits for a file, and then fails.
 const HOOK: &str = "#!/bin/sh
@@ -71,4 +76,42 @@ fn hook_and_reboot(world: &mut World) -> TestResult {
     until_response(world, &ask("run_hook?name=patch&key=7-1"), &json!({"state": "unknown"}))?;
     world.expect_output(1, &format!("cat {LOG}"), &["no mirror for ser2"])?;
     world.run_ok(1, "[ $(wc -l < /var/lib/began) = 1 ]").map(drop)
+}
+
+fn comeback(world: &mut World) -> TestResult {
+    const PROMISE: &str = "/var/lib/pcsd/comeback.json";
+    let until_no_promise = |world: &World| {
+        world.until(1, &format!("test ! -e {PROMISE}"), "no promise", |output| output.code == 0)
+    };
+    let until_running = |world: &World| {
+        until_response(world, &ask("upkeep_facts"), &json!({"is_cluster_running": true}))?;
+        until_no_promise(world).map(drop)
+    };
+    let expect_fencing = |world: &World| {
+        let boot_id = world.run_ok(1, "cat /run/systole/boot-id")?;
+        let request = format!("expect_fencing?boot_ids=other,{}", boot_id.stdout.trim());
+        world.run_ok(1, &format!("{} && test -e {PROMISE}", ask(&request))).map(drop)
+    };
+    let stop = format!("{} && test -e {PROMISE}", ask("cluster_stop?comes_back=1"));
+    world.run_ok(1, "pcs cluster disable")?;
+    world.run_ok(1, &stop)?;
+    world.crash(0)?;
+    until_running(world)?;
+
+    world.run_ok(1, &stop)?;
+    world.crash(1)?;
+    world.cluster.reboot(1)?;
+    until_running(world)?;
+    expect_fencing(world)?;
+    world.crash(1)?;
+    world.cluster.reboot(1)?;
+    until_running(world)?;
+
+    for call_off in [&ask("expect_fencing?boot_ids="), "pcs cluster stop --force"] {
+        expect_fencing(world)?;
+        world.run_ok(1, &format!("{call_off} && test ! -e {PROMISE}"))?;
+    }
+    until_response(world, &ask("upkeep_facts"), &json!({"is_stopped_by_user": true}))?;
+    ensure(expect_fencing(world).is_err(), || "a stopped host has made a promise".to_owned())?;
+    Ok(())
 }

@@ -156,6 +156,8 @@ paths! {
     pcsd_disaster_recovery = "var/lib/pcsd/disaster-recovery";
     /// A marker file that makes pcsd start the cluster when pcsd starts, for hosts without systemd.
     pcsd_autostart = "var/lib/pcsd/cluster-enabled";
+    /// The host's promise to start the cluster after a drill or a rolling restart has taken it down.
+    pcsd_comeback = "var/lib/pcsd/comeback.json";
     /// The pcsd socket for local users.
     pcsd_socket = "run/pcsd.socket";
     /// The syslog socket, which may not exist.

@@ -211,6 +211,7 @@ async fn run(
         certificate,
         settings.token_lifetime,
     )?);
+    let comeback = tokio::spawn(remote.upkeep.clone().keep_promises());
     let web = Web::new(Arc::clone(&remote), host, settings.web);
     let handlers = Arc::new(Handlers { remote, web });
     for (_, listener) in listeners {
@@ -242,6 +243,7 @@ async fn run(
         _ = interrupt.recv() => {}
     }
     autostart.abort();
+    comeback.abort();
     // The node daemon and the executor keep running, and the next pcsd adopts them.
     tracing::info!("pcsd exits; the cluster's daemons keep running");
     exec::notify::stopping("ending");

@@ -103,7 +103,7 @@ pub(crate) struct Remote {
     paths: Paths,
     services: Services,
     library: Library,
-    upkeep: Upkeep,
+    pub(crate) upkeep: Upkeep,
     tokens: Mutex<Tokens>,
     /// The lifetime of new tokens of all users except hacluster.
     token_lifetime: Option<Duration>,
@@ -341,6 +341,10 @@ impl Remote {
             Request::SchedulerInput => self.scheduler_input(form).await,
             Request::OpenDisks => disks::open(&self.paths, form.json()?).await,
             Request::UpkeepFacts => json(&self.upkeep.facts().await?),
+            Request::ExpectFencing => {
+                self.upkeep.expect_fencing(form.get("boot_ids")).await?;
+                json(&self.upkeep.facts().await?)
+            }
             Request::RunHook => json(&self.upkeep.run_hook(form).await?),
             Request::Reboot => self.upkeep.reboot(form).await,
             Request::AcceptToken => self.accept_token(source, form).await,
@@ -492,13 +496,14 @@ impl Remote {
         })?;
         corosync_conf::load(&conf, &path.display().to_string())
             .map_err(|error| RequestError::Host(error.to_string()))?;
-        self.services.start().await.map_err(RequestError::Host)?;
+        self.upkeep.start_cluster().await?;
         Ok("Cluster started".to_owned())
     }
 
     async fn stop(&self, form: &Form) -> Handled {
         // The `force` field is ignored. It only overrides the quorum loss check, which `pcs` makes
         // before sending the request.
+        let _stop = self.upkeep.begin_stop(form.flag("comes_back")).await?;
         self.services
             .stop(&self.paths, form.flag("all"), form.flag("kill"))
             .await
@@ -513,6 +518,7 @@ impl Remote {
 
     async fn destroy(&self, form: &Form) -> Handled {
         let _held = self.files.lock().await;
+        let _stop = self.upkeep.begin_stop(false).await?;
         // Try a clean stop first, so that no resources keep running without a cluster.
         let orderly = self.services.stop(&self.paths, form.flag("all"), false);
         if !matches!(tokio::time::timeout(DESTROY_TIMEOUT, orderly).await, Ok(Ok(()))) {

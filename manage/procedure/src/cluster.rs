@@ -84,6 +84,19 @@ impl Cluster {
         names.filter(|name| !self.is_online(name)).collect()
     }
 
+    /// Fails if a node has a resource or a lockspace.
+    pub(crate) fn require_empty(&self, node: &str) -> Result<(), Finding> {
+        let resources = crate::services::active_on(self.status(), node);
+        let joined = self.info.lockspaces.iter().filter(|one| one.has_member(node));
+        let lockspaces: Vec<String> = joined.map(|one| one.name.clone()).collect();
+        let node = node.to_owned();
+        match (resources.is_empty(), lockspaces.is_empty()) {
+            (true, true) => Ok(()),
+            (true, false) => Err(Finding::LockspacesKept { node, lockspaces }),
+            (false, _) => Err(Finding::NotEmptied { node, resources }),
+        }
+    }
+
     /// Returns the reason why no step may begin now, if there is one.
     pub(crate) fn obstacle(&self) -> Option<Finding> {
         if let Some(node) = self.absent().into_iter().next() {

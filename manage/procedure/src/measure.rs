@@ -159,7 +159,8 @@ impl StepEvents {
         let outage = |service: &Service| {
             let all = self.outages(service, power_loss, cluster.time.0);
             let (outage_ms, is_repeated) = (*all.iter().max()?, all.len() > 1);
-            Some(Outage { service: service.id.clone(), outage_ms, is_repeated })
+            let is_unfinished = !is_done && !service.is_whole;
+            Some(Outage { service: service.id.clone(), outage_ms, is_repeated, is_unfinished })
         };
         let has_one_place = |one: &&Service| one.is_single || !one.is_whole;
         let slowest =

@@ -5,6 +5,7 @@ use crmd::core::graph::TransitionGraph;
 use crmd::simulation;
 use model::WallTime;
 use status::live::{LiveInfo, LiveNode};
+use status::lockspaces::{Lockspace, LockspaceMember, LockspaceState, MemberState};
 
 use crate::{Cluster, Indispensable};
 
@@ -72,6 +73,16 @@ impl TestCluster {
             simulation::set_down(state);
             state.retain_children(|child| child.name() != "lrm");
         }
+    }
+
+    pub(crate) fn join_lockspace(&mut self, name: &str, node: &str) {
+        self.info.lockspaces.push(Lockspace {
+            name: name.to_owned(),
+            state: LockspaceState::Running,
+            members: vec![LockspaceMember { node: node.to_owned(), state: MemberState::Running }],
+            awaited: Vec::new(),
+            pause_time: None,
+        });
     }
 
     pub(crate) fn add_constraint(&mut self, constraint: &str) {

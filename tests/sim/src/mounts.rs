@@ -25,7 +25,13 @@ impl World {
         };
         let (node, name) = (self.any_node(), self.random.pick(names).copied().unwrap_or("x"));
         let has_joined = self.host(node).dlm.kernel.lockspaces.contains_key(name);
-        if self.random.permille(if has_joined { 40 } else { 120 }) {
+        if self.procedures.standby() == Some(node) {
+            // Most programs are resources, which a run's standby stops.
+            let is_stray = !self.setting.fencing.loses_only_power() && self.procedure_fails(10);
+            if has_joined != is_stray {
+                self.toggle_lockspace(node, name);
+            }
+        } else if self.random.permille(if has_joined { 40 } else { 120 }) {
             self.toggle_lockspace(node, name);
             if self.random.permille(300) {
                 let after = self.random.below(150);

@@ -130,6 +130,9 @@ impl World {
         let mut hosts = Hosts::new();
         for other in self.ids().into_iter().filter(|other| inquiry.asks(&format!("n{other}"))) {
             let responds = self.pcsd_responds(node, other) && !self.procedure_fails(3);
+            if let Some(boot_ids) = inquiry.endangered_boots.as_ref().filter(|_| responds) {
+                self.expect_fencing(other, boot_ids);
+            }
             let facts = responds.then(|| self.upkeep_facts(other));
             hosts.insert(format!("n{other}"), facts.ok_or_else(|| "no response".to_owned()));
         }

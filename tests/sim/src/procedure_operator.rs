@@ -23,9 +23,6 @@ const REFUSALS_MAX: u32 = 4;
 /// The pause after a command.
 const COMMAND_MS: u64 = 1_500;
 
-/// The time after which the operator starts a cluster that no run is going to start.
-const START_MS: u64 = 4_000;
-
 impl World {
     /// Returns `true` with a probability in thousandths, while faults strike a run.
     pub(crate) fn procedure_fails(&mut self, permille: u64) -> bool {
@@ -146,7 +143,6 @@ impl World {
         let Some(node) = self.procedures.random.pick(&ids).copied() else { return };
         let is_forced = self.procedure_fails(350);
         self.note(|| format!("the operator aborts on n{node}, forced: {is_forced}"));
-        self.procedures.seen.is_cut_short |= is_forced;
         self.procedures.next_command_at = self.now + COMMAND_MS;
         self.send_tool_request(node, ledger_change(&Request::Abort { number, is_forced }));
     }
@@ -186,7 +182,7 @@ impl World {
         self.supervise_drivers();
         self.observe_ledger();
         self.report_check();
-        self.start_left_nodes();
+        self.keep_promises();
         let outcome = procedures::check(self);
         self.record_check(outcome);
     }
@@ -205,7 +201,6 @@ impl World {
         };
         let seen = &mut self.procedures.seen;
         if position(&former) != position(&ledger) {
-            seen.is_cut_short |= former.needs_driver() && self.now - seen.phase_since >= WAIT_MS;
             seen.phase_since = self.now;
         }
         let Some((old, new)) = former.current().zip(ledger.current()) else { return };
@@ -251,32 +246,6 @@ impl World {
         );
     }
 
-    /// Starts the cluster on the hosts that a run has left stopped, as its report advises.
-    fn start_left_nodes(&mut self) {
-        let awaited = self.procedures.absent_target();
-        for node in self.ids() {
-            let since = self.procedures.host(node).stopped_since;
-            let is_left = since.is_some_and(|since| {
-                self.now - since.max(self.procedures.seen.phase_since) >= START_MS
-            });
-            if is_left
-                && self.host(node).powered
-                && (awaited != Some(node) || self.lacks_record(node))
-            {
-                self.note(|| format!("the operator starts the cluster on n{node}"));
-                let outcome = procedures::check_left_node(self, node, awaited == Some(node));
-                self.record_check(outcome);
-                self.start_at_request(node);
-            }
-        }
-    }
-
-    /// Returns `true` if no node that acts as the DC knows that a run has taken `node` down.
-    fn lacks_record(&self, node: NodeId) -> bool {
-        let since = self.procedures.hosts.get(&node).and_then(|host| host.stopped_since);
-        self.procedures.drivers.is_empty() && since.is_some_and(|since| self.now - since >= WAIT_MS)
-    }
-
     /// Ends a stopped run after the faults. Returns `true` once no run is left.
     pub(crate) fn conclude_run(&mut self) -> bool {
         let state = self.procedures.run().map(|run| run.state);
@@ -286,6 +255,8 @@ impl World {
         if state == Some(State::Stopped) && self.procedures.next_command_at <= self.now {
             self.abort_run();
         }
+        // The last command may still begin a run.
         matches!(state, None | Some(State::Done | State::Aborted))
+            && self.procedures.next_command_at <= self.now
     }
 }

@@ -173,6 +173,9 @@ fn judge_health(world: &mut World) {
     }
 }
 
+/// The time in which a drill or a rolling restart must end after the faults.
+const PROCEDURE_MS: u64 = 900_000;
+
 /// Ends the faults, and returns the time until the cluster was healthy.
 pub(crate) fn recover(world: &mut World) -> u64 {
     world.end_faults();
@@ -197,7 +200,11 @@ pub(crate) fn recover(world: &mut World) -> u64 {
 /// Lets a drill or a rolling restart end by itself, and aborts it if it stops.
 fn run_until_procedure_ends(world: &mut World) {
     world.procedures.seen.phase_since = world.now;
+    let deadline = world.now + PROCEDURE_MS;
     while world.failure.is_none() && !world.conclude_run() {
+        if world.now > deadline {
+            return world.record_check(Err("invariant 28: the run does not end".to_owned()));
+        }
         world.run_until(world.now + CHECK_INTERVAL_MS);
         world.supervise();
     }

@@ -1,12 +1,12 @@
 //! A model of the requests of pcsd that a run uses: facts, hooks, stops, starts and reboots.
 
 use model::NodeId;
-use pcs::cluster::upkeep::{HookState, UpkeepFacts};
+use pcs::cluster::upkeep::{Cause, Comeback, HookState, HostState, UpkeepFacts, Verdict};
 use procedure::{Effect, HookRun};
 
 use crate::faults::Fault;
 use crate::invariants::procedures;
-use crate::state::procedures::{Answer, HOOK, ProcedureEvent, node_named};
+use crate::state::procedures::{Answer, HOOK, ProcedureEvent, Upkeep, node_named};
 use crate::world::{SimEvent, World};
 
 /// The time from pcsd's response until it reboots its host.
@@ -107,13 +107,58 @@ impl World {
 
     fn stop_at_request(&mut self, node: NodeId) {
         let Some(life) = self.host(node).core.as_ref().map(|daemon| daemon.life) else { return };
+        self.promise_comeback(node, Cause::Stop);
         if self.procedures.host(node).stopping.replace(life) != Some(life) {
             self.inject_fault(node, Fault::OrderlyStop);
         }
     }
 
-    pub(crate) fn start_at_request(&mut self, node: NodeId) {
-        self.procedures.host(node).stopped_since = None;
+    fn promise_comeback(&mut self, node: NodeId, cause: Cause) {
+        let comeback = Comeback { cause, boot_id: self.host(node).boot.to_string() };
+        self.procedures.host(node).comeback = Some((comeback, self.now));
+    }
+
+    pub(crate) fn expect_fencing(&mut self, node: NodeId, boot_ids: &[String]) {
+        let own = Comeback { cause: Cause::Fencing, boot_id: self.host(node).boot.to_string() };
+        if !boot_ids.contains(&own.boot_id) {
+            self.procedures.host(node).comeback.take_if(|(comeback, _)| *comeback == own);
+        } else if self.is_cluster_running(node) {
+            self.promise_comeback(node, Cause::Fencing);
+        }
+    }
+
+    /// Lets each host that is up act on its promise to come back.
+    pub(crate) fn keep_promises(&mut self) {
+        let verdict = |(node, host): (&NodeId, &Upkeep)| {
+            let (comeback, since) = host.comeback.as_ref().filter(|_| self.hosts[node].powered)?;
+            let state = HostState {
+                boot_id: &self.hosts[node].boot.to_string(),
+                is_running: host.stopped_since.is_none(),
+                is_rebooting: host.is_rebooting,
+                stopped_ms: host.stopped_since.map(|stop| self.now - stop),
+                age_ms: self.now - since,
+            };
+            Some((*node, comeback.verdict(&state)))
+        };
+        let verdicts: Vec<_> = self.procedures.hosts.iter().filter_map(verdict).collect();
+        for (node, verdict) in verdicts {
+            match verdict {
+                Verdict::Wait => {}
+                Verdict::Start => {
+                    self.note(|| format!("n{node} starts the cluster, as it has promised"));
+                    self.start_at_request(node);
+                }
+                Verdict::Forget => self.procedures.host(node).comeback = None,
+            }
+        }
+    }
+
+    fn start_at_request(&mut self, node: NodeId) {
+        let boot_id = self.host(node).boot.to_string();
+        let host = self.procedures.host(node);
+        if host.stopped_since.take().is_some() {
+            host.comeback.take_if(|(one, _)| one.is_kept_by_start(&boot_id));
+        }
         // sbd starts the cluster once it has armed the watchdog.
         if !self.setting.has_sbd(node) || self.host(node).sbd.expires_at.is_some() {
             self.start_cluster(node, 0);

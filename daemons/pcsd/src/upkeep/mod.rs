@@ -1,8 +1,9 @@
-//! The host's part of a rolling restart: hooks and reboots.
+//! The host's part of a drill or a rolling restart: hooks, reboots, and the start afterwards.
 //!
 //! The sender polls, and another node may take over from it at any time. So each request returns at
 //! once, and may be repeated.
 
+mod comeback;
 mod hooks;
 mod reboot;
 pub mod runner;
@@ -18,6 +19,7 @@ use pcs::cluster::upkeep::{HookState, UpkeepFacts};
 use tokio::net::UnixStream;
 use tokio::sync::Mutex;
 
+use self::comeback::Promise;
 use self::reboot::RebootCommand;
 use self::runner::{Launcher, Run};
 use crate::error::RequestError;
@@ -59,6 +61,7 @@ pub(crate) struct Upkeep {
     reboot_command: Option<RebootCommand>,
     /// Its lock also serializes the starts of hooks with each other and with a reboot.
     reboot: Arc<Mutex<Reboot>>,
+    promise: Arc<Promise>,
 }
 
 impl Upkeep {
@@ -68,15 +71,18 @@ impl Upkeep {
         let search_path = std::env::var_os("PATH").filter(|_| !cfg!(test)).unwrap_or_default();
         let reboot_command = RebootCommand::find(&paths, has_systemd, &search_path);
         let reboot = Arc::new(Mutex::new(Reboot::Idle));
-        Self { paths, services, launch: runner::launch, reboot_command, reboot }
+        let promise = Arc::new(Promise::load(&paths));
+        Self { paths, services, launch: runner::launch, reboot_command, reboot, promise }
     }
 
     /// Handles [`Request::UpkeepFacts`](pcs::cluster::protocol::Request::UpkeepFacts).
     pub(crate) async fn facts(&self) -> Result<UpkeepFacts, RequestError> {
         let (hooks, refused_hooks) = hooks::list(&self.paths);
+        let is_cluster_running = self.is_cluster_running().await?;
         Ok(UpkeepFacts {
             boot_id: self.boot_id()?,
-            is_cluster_running: self.is_cluster_running().await?,
+            is_cluster_running,
+            is_stopped_by_user: !is_cluster_running && self.promise.is_called_off(),
             hooks,
             refused_hooks,
             can_reboot: self.reboot_command.is_some(),

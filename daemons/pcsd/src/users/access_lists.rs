@@ -92,7 +92,9 @@ fn required_access(request: Request) -> Option<RequiredAccess> {
         Request::OpenDisks | Request::SetSbdConfig | Request::SbdEnable | Request::SbdDisable => {
             Some(RequiredAccess::WriteAll)
         }
-        Request::RunHook | Request::Reboot => Some(RequiredAccess::WriteAll),
+        Request::RunHook | Request::Reboot | Request::ExpectFencing => {
+            Some(RequiredAccess::WriteAll)
+        }
         _ => None,
     }
 }

@@ -108,7 +108,8 @@ impl Shell {
             true => {
                 let mut info = self.session.cluster()?.info()?;
                 info.nodes.retain(|node| inquiry.asks(&node.name));
-                hosts::inspect(self.session.host(), &info, hosts::POLL_TIMEOUT)
+                let boots = inquiry.endangered_boots.as_deref();
+                hosts::inspect(self.session.host(), &info, boots, hosts::POLL_TIMEOUT)
             }
             false => Hosts::new(),
         };
@@ -148,7 +149,9 @@ impl Shell {
             }
             Effect::Hold(holds) => Ok(self.hold(&holds)?),
             Effect::StartHook(hook) => hosts::hook(host, &hook, true).map(drop),
-            Effect::Stop(node) => send(&node, HostRequest::ClusterStop, Fields::new()),
+            Effect::Stop(node) => {
+                send(&node, HostRequest::ClusterStop, vec![("comes_back", "1".to_owned())])
+            }
             Effect::Reboot { node, boot_id } => {
                 send(&node, HostRequest::Reboot, vec![("boot_id", boot_id)])
             }

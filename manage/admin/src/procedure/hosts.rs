@@ -31,8 +31,14 @@ impl From<HostsError> for Failure {
     }
 }
 
-/// Asks the hosts of all cluster nodes for their state.
-pub(super) fn inspect(host: &Host, info: &LiveInfo, timeout: Duration) -> Hosts {
+/// Asks the hosts of all cluster nodes for their state, after telling them the `endangered_boots` of
+/// an [`Inquiry`](procedure::Inquiry).
+pub(super) fn inspect(
+    host: &Host,
+    info: &LiveInfo,
+    endangered_boots: Option<&[String]>,
+    timeout: Duration,
+) -> Hosts {
     let (mut hosts, mut known) = (Hosts::new(), Vec::new());
     for name in info.nodes.iter().map(|node| &node.name) {
         match host.known_hosts().and_then(|all| peers(&all, std::slice::from_ref(name))) {
@@ -43,7 +49,11 @@ pub(super) fn inspect(host: &Host, info: &LiveInfo, timeout: Duration) -> Hosts 
             }
         }
     }
-    let responses = host.request_all(&known, Request::UpkeepFacts, &Fields::new(), timeout);
+    let (request, fields) = match endangered_boots {
+        Some(ids) => (Request::ExpectFencing, vec![("boot_ids", ids.join(","))]),
+        None => (Request::UpkeepFacts, Fields::new()),
+    };
+    let responses = host.request_all(&known, request, &fields, timeout);
     for (name, response) in responses.unwrap_or_default() {
         let body = response.map_err(|error| error.text(&name));
         let facts =

@@ -201,7 +201,7 @@ impl Session {
         let tasks =
             || plan.steps.iter().map(|step| &step.task).filter(|task| task.target().is_some());
         if tasks().next().is_some() && self.host().endpoint.is_root() {
-            let hosts = hosts::inspect(self.host(), &cluster.info, hosts::CHECK_TIMEOUT);
+            let hosts = hosts::inspect(self.host(), &cluster.info, None, hosts::CHECK_TIMEOUT);
             if let Some(obstacle) =
                 tasks().find_map(|task| procedure::host_obstacle(&hosts, task, &plan.settings))
             {

@@ -68,7 +68,8 @@ requests! {
     Status = "status" needs Read;
     /// Starts the cluster daemons, and responds once they are running.
     ClusterStart = "cluster_start" needs Write;
-    /// Leaves the cluster and stops the cluster daemons.
+    /// Leaves the cluster and stops the cluster daemons. With the flag `comes_back`, the host makes a
+    /// [`Comeback`](super::upkeep::Comeback), which is a Systole extension.
     ClusterStop = "cluster_stop" needs Write;
     /// Enables starting the cluster at boot.
     ClusterEnable = "cluster_enable" needs Write;
@@ -164,6 +165,9 @@ requests! {
     OpenDisks = "open_disks" needs Write;
     /// Returns the [`UpkeepFacts`](super::upkeep::UpkeepFacts) of the host. Systole extension.
     UpkeepFacts = "upkeep_facts" needs Read;
+    /// Makes a [`Comeback`](super::upkeep::Comeback) for a fencing if the host's boot ID is in the list
+    /// `boot_ids`, or else withdraws it. Responds like `upkeep_facts`. Systole extension.
+    ExpectFencing = "expect_fencing" needs Write;
     /// Returns the [`HookState`](super::upkeep::HookState) of the run `key` of the hook `name`. With
     /// the flag `start`, starts that run unless it exists. Systole extension.
     RunHook = "run_hook" needs Write;

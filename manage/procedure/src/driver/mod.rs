@@ -6,6 +6,8 @@
 //! - The record says which holds the configuration must have. Every driver removes all others.
 //! - Each request to a host can be repeated. A fencing cannot, so only the driver that has recorded
 //!   it requests it.
+//! - A host promises to start the cluster again before it is taken down, so it needs no driver for that.
+//! - The phases of an attempt only go forward, so that no node is stopped twice.
 //! - A run that ends early still brings back the node or the service that it has taken down.
 //! - A hold never keeps a service down.
 
@@ -53,6 +55,9 @@ pub struct Inquiry {
     /// The only host that is needed, if any. Another one that is down must not delay the driver.
     pub only: Option<String>,
     pub hook: Option<HookRun>,
+    /// The IDs of the boots that a fencing may end. Each host then makes or withdraws its promise to
+    /// come back, before it responds.
+    pub endangered_boots: Option<Vec<String>>,
 }
 
 /// One run of a hook on a node. A host runs it only once for each key.
@@ -72,13 +77,20 @@ impl Inquiry {
         let task =
             run.step().map(|step| &step.task).filter(|task| matches!(task, Task::Restart { .. }));
         let only = task.and_then(Task::target).map(str::to_owned);
+        let fences = run.step().is_some_and(|step| matches!(step.task, Task::Fence { .. }));
+        let all = Self { hosts: has_target, ..Self::default() };
         match run.position.phase {
-            Phase::Check => Self { hosts: has_target, only: None, hook: None },
-            Phase::Stop | Phase::Reboot | Phase::Fence | Phase::Boot | Phase::Start => {
-                Self { hosts: has_target, only, hook: None }
+            // Only its boot ID may show that another node was down, if no member was left to notice.
+            Phase::Check | Phase::Return => all,
+            Phase::Fence => {
+                let boots = run.position.baseline.iter().flat_map(|one| one.boots.values());
+                Self { endangered_boots: Some(boots.cloned().collect()), ..all }
             }
-            Phase::Hook => Self { hosts: true, only, hook: HookRun::of(run) },
-            Phase::Move | Phase::Return | Phase::Verify | Phase::Undo => Self::default(),
+            // After a failed fencing the promises expire instead, because a device can act late.
+            Phase::Start if fences => Self { endangered_boots: Some(Vec::new()), ..all },
+            Phase::Stop | Phase::Reboot | Phase::Boot | Phase::Start => Self { only, ..all },
+            Phase::Hook => Self { only, hook: HookRun::of(run), ..all },
+            Phase::Move | Phase::Verify | Phase::Undo => Self::default(),
         }
     }
 
@@ -132,7 +144,7 @@ pub enum Effect {
     /// Makes these the only holds of the configuration.
     Hold(Holds),
     StartHook(HookRun),
-    /// Stops the cluster on a node.
+    /// Stops the cluster on a node, whose host promises to start it again.
     Stop(String),
     /// Reboots a host if it still has this boot ID.
     Reboot {
@@ -189,8 +201,6 @@ pub struct Driver {
     fencing_revision: Option<u64>,
     /// The time since which the cluster has been idle, and the number of operations by then.
     quiet: Option<(Monotonic, usize)>,
-    /// The time since which the log cannot be written.
-    without_log: Option<Monotonic>,
 }
 
 /// The facts of one poll, with the driver's timers.
@@ -267,7 +277,7 @@ impl Driver {
     fn decide(&mut self, now: Monotonic, facts: Facts<'_>) -> Option<Effect> {
         let Facts { ledger, cluster, .. } = facts;
         let has_log = cluster.info.dc_has_log;
-        self.without_log = (!has_log).then(|| self.without_log.unwrap_or(now));
+
         let run = ledger.current().filter(|_| ledger.needs_driver());
         let Some((run, step)) = run.and_then(|run| Some((run, run.step()?))) else {
             let none = Holds::default();
@@ -303,8 +313,8 @@ impl Driver {
             elapsed_ms: now.since(self.stay.since),
             quiet_ms: self.quiet.map_or(0, |(since, _)| now.since(since)),
         };
-        if let Some(since) = self.without_log {
-            return poll.without_log(now.since(since));
+        if !has_log {
+            return None;
         }
         // A refused release is repeated for as long as it takes.
         let is_releasing = position.phase == Phase::Undo && position.holds.pin.is_none();

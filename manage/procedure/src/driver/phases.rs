@@ -16,14 +16,14 @@ const OBSTACLE_MS: u64 = 20_000;
 /// The time for which an idle cluster may lack a service, until an agent asks for a promotion.
 const PROMOTION_MS: u64 = 60_000;
 
+/// The time for which a node may keep a lockspace after its last resource has stopped.
+const RELEASE_MS: u64 = 5_000;
+
 /// The time after which a request that another driver has recorded must show an effect.
 const TAKE_OVER_MS: u64 = 10_000;
 
 /// The time for which a host may still respond after its fencing was confirmed.
 const POWER_OFF_MS: u64 = 5_000;
-
-/// The time for which the log may be unwritable before the run starts its node again.
-const WITHOUT_LOG_MS: u64 = 10_000;
 
 /// The time for which an abort waits for a host that does not report the state of its hook.
 const SILENT_HOOK_MS: u64 = 30_000;
@@ -55,16 +55,6 @@ impl Poll<'_> {
             Phase::Verify => self.verify(),
             Phase::Undo => self.end(),
         }
-    }
-
-    /// Nothing can be recorded without the log. But the cluster may lack exactly the nodes that the
-    /// step has taken down, so they are started.
-    pub(super) fn without_log(&self, for_ms: u64) -> Option<Effect> {
-        let is_away = (Phase::Stop..=Phase::Start).contains(&self.run.position.phase);
-        if !is_away || !self.run.state.is_active() || for_ms < WITHOUT_LOG_MS {
-            return None;
-        }
-        self.start_stopped_node()
     }
 
     /// Gives up if the phase has lasted too long.
@@ -154,11 +144,11 @@ impl Poll<'_> {
             Task::Restart { node } if self.run.plan.settings.hook.is_some() => (node, Phase::Hook),
             Task::Restart { node } => (node, Phase::Stop),
         };
-        let resources = services::active_on(status, node);
-        Some(match resources.is_empty() {
-            true => self.enter(next),
-            false => self.give_up(Finding::NotEmptied { node: node.clone(), resources }),
-        })
+        match self.facts.cluster.require_empty(node) {
+            Ok(()) => Some(self.enter(next)),
+            Err(Finding::LockspacesKept { .. }) if self.quiet_ms < RELEASE_MS => None,
+            Err(obstacle) => Some(self.give_up(obstacle)),
+        }
     }
 
     fn run_hook(&self, node: &str) -> Option<Effect> {
@@ -198,7 +188,9 @@ impl Poll<'_> {
         let cluster = self.facts.cluster;
         let late = || self.limit(Awaited::Stop { node: node.to_owned() });
         let Some(host) = self.host(node) else { return late() };
-        if !host.is_cluster_running {
+        // A node that has come back by itself is not stopped again. That could go on for ever.
+        let is_back = cluster.is_online(node) && self.events.lost_at(node).is_some();
+        if !host.is_cluster_running || is_back {
             let reboots = self.run.plan.settings.reboot && !self.is_ending();
             return Some(self.enter(if reboots { Phase::Reboot } else { Phase::Start }));
         }
@@ -221,11 +213,7 @@ impl Poll<'_> {
             return Forecast::new(self.facts.cluster, &[]).after(self.task).map(drop);
         }
         self.facts.cluster.check_quorum(self.task)?;
-        let resources = services::active_on(self.facts.cluster.status(), node);
-        match resources.is_empty() {
-            true => Ok(()),
-            false => Err(Finding::NotEmptied { node: node.to_owned(), resources }),
-        }
+        self.facts.cluster.require_empty(node)
     }
 
     fn reboot(&self, node: &str) -> Option<Effect> {
@@ -234,7 +222,8 @@ impl Poll<'_> {
         }
         self.limit(Awaited::Boot { node: node.to_owned() }).or_else(|| {
             if self.host(node)?.is_cluster_running {
-                return Some(self.enter(Phase::Stop));
+                let reason = format!("the cluster was started on {node} before its reboot");
+                return Some(self.give_up(Finding::RequestFailed { reason }));
             }
             Some(Effect::Reboot { node: node.to_owned(), boot_id: self.former_boot(node)?.clone() })
         })
@@ -254,10 +243,18 @@ impl Poll<'_> {
         let is_down = !self.facts.cluster.is_member(node) || self.has_booted(node);
         match self.fencing {
             Fencing::Due if self.is_ending() => Some(self.undo()),
-            Fencing::Due => Some(match self.require_spare(node) {
-                Ok(()) => Effect::Fence(node.to_owned()),
-                Err(obstacle) => self.give_up(obstacle),
-            }),
+            // A host that has not responded has not promised to come back.
+            Fencing::Due => {
+                match host_obstacle(self.facts.hosts, self.task, &self.run.plan.settings) {
+                    Some(obstacle) => {
+                        (self.elapsed_ms >= OBSTACLE_MS).then(|| self.give_up(obstacle))
+                    }
+                    None => Some(match self.require_spare(node) {
+                        Ok(()) => Effect::Fence(node.to_owned()),
+                        Err(obstacle) => self.give_up(obstacle),
+                    }),
+                }
+            }
             Fencing::Failed(reason) if !is_down => failed(reason),
             Fencing::Done | Fencing::Failed(_) => Some(self.enter(Phase::Boot)),
             Fencing::Unknown if is_down || self.events.fenced_at(node).is_some() => {
@@ -307,7 +304,10 @@ impl Poll<'_> {
     fn start_stopped_node(&self) -> Option<Effect> {
         let is_stopped = |node: &String| {
             let is_own = self.task.target() == Some(node) || self.has_booted(node);
-            is_own && self.host(node).is_some_and(|host| !host.is_cluster_running)
+            is_own
+                && self
+                    .host(node)
+                    .is_some_and(|host| !host.is_cluster_running && !host.is_stopped_by_user)
         };
         self.taken_down().into_iter().find(is_stopped).map(Effect::Start)
     }

@@ -45,13 +45,20 @@ impl Poll<'_> {
     /// is started there again.
     pub(super) fn give_up(&self, finding: Finding) -> Effect {
         let responds = self.task.target().is_some_and(|node| self.host(node).is_some());
+        if self.run.position.phase != Phase::Reboot || !responds {
+            return self.abandon(finding);
+        }
         self.record(|advance| {
             self.note(advance, finding);
-            if advance.position.phase == Phase::Reboot && responds {
-                advance.position.phase = Phase::Start;
-            } else {
-                self.begin_undo(advance);
-            }
+            advance.position.phase = Phase::Start;
+        })
+    }
+
+    /// Ends the run, and leaves its node as it is.
+    pub(super) fn abandon(&self, finding: Finding) -> Effect {
+        self.record(|advance| {
+            self.note(advance, finding);
+            self.begin_undo(advance);
         })
     }
 
@@ -184,7 +191,8 @@ impl Poll<'_> {
             advance.result = result;
             // A later abort must not count the time in between.
             advance.position.baseline = None;
-            advance.left = Some(Left { absent: cluster.absent(), services: services.collect() });
+            let (absent, is_busy) = (cluster.absent(), cluster.info.busy);
+            advance.left = Some(Left { absent, services: services.collect(), is_busy });
         })
     }
 }

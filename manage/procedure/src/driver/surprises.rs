@@ -45,6 +45,13 @@ impl Poll<'_> {
                 }
             }));
         }
+        let is_stopped = |node: &&str| self.host(node).is_some_and(|host| host.is_stopped_by_user);
+        if let Some(node) = self.task.target().filter(is_stopped)
+            && (Phase::Stop..=Phase::Start).contains(&position.phase)
+        {
+            let reason = format!("an administrator has stopped the cluster on {node}");
+            return Some(self.abandon(Finding::RequestFailed { reason }));
+        }
         if self.is_ending() || position.phase == Phase::Check {
             return None;
         }

@@ -184,6 +184,59 @@ fn a_new_driver_does_not_request_the_fencing_that_another_has_recorded() {
 }
 
 #[test]
+fn a_fencing_waits_for_the_promise_of_each_host_to_come_back() {
+    let mut bench = Bench::new(fence(true));
+    bench.reach(Phase::Fence);
+    assert_eq!(Inquiry::of(&bench.ledger).endangered_boots.unwrap(), ["first"; 3]);
+    bench.hosts.insert("n3".to_owned(), Err("no response".to_owned()));
+    assert_eq!(bench.reach(Phase::Undo), [""; 0]);
+
+    assert!(matches!(bench.run().surprise, Some(Finding::HostUnreachable { .. })));
+}
+
+#[test]
+fn a_node_that_keeps_a_lockspace_is_not_taken_down() {
+    for (task, phase) in
+        [(restart(), Phase::Move), (restart(), Phase::Stop), (fence(true), Phase::Fence)]
+    {
+        let mut bench = Bench::new(task);
+        bench.reach(phase);
+        bench.cluster.join_lockspace("data", "n2");
+        assert_eq!(bench.finish(), [""; 0]);
+        assert!(matches!(bench.run().surprise, Some(Finding::LockspacesKept { .. })));
+    }
+}
+
+#[test]
+fn a_node_that_comes_back_before_its_reboot_is_not_stopped_again() {
+    let mut bench = Bench::new(restart());
+    bench.reach(Phase::Reboot);
+    bench.set_running("n2", true);
+    assert_eq!(bench.finish(), [""; 0]);
+    assert!(matches!(bench.run().surprise, Some(Finding::RequestFailed { .. })));
+}
+
+#[test]
+fn a_node_that_a_user_has_stopped_stays_stopped() {
+    for phase in [Phase::Reboot, Phase::Start] {
+        let mut bench = Bench::new(restart());
+        bench.reach(phase);
+        bench.host("n2").is_stopped_by_user = true;
+        assert_eq!((bench.finish(), bench.run().state), (Vec::new(), State::Stopped));
+    }
+}
+
+#[test]
+fn a_boot_of_another_node_that_no_member_has_seen_stops_the_run() {
+    let mut bench = Bench::new(restart());
+    bench.reach(Phase::Return);
+    assert!(Inquiry::of(&bench.ledger).asks("n1"));
+    bench.host("n1").boot_id.push('+');
+    bench.finish();
+    assert_eq!(bench.run().surprise, Some(Finding::NodeLost { node: "n1".to_owned() }));
+}
+
+#[test]
 fn a_hook_is_not_started_on_a_host_that_may_have_booted() {
     for hook in [Some(HookState::Unknown), None] {
         let mut bench = Bench::new(restart());

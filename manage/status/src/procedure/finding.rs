@@ -47,6 +47,11 @@ pub enum Finding {
         node: String,
         resources: Vec<String>,
     },
+    /// A node without resources still uses lockspaces, so its stop would get it fenced.
+    LockspacesKept {
+        node: String,
+        lockspaces: Vec<String>,
+    },
     /// The step would interrupt services that its plan has not shown.
     PlanChanged {
         services: Vec<String>,
@@ -187,6 +192,12 @@ impl fmt::Display for Finding {
                 "the cluster does not move {} away from {node}; 'pcs resource explain {}' says why",
                 resources.join(", "),
                 resources.first().map_or("ID", String::as_str)
+            ),
+            Self::LockspacesKept { node, lockspaces } => write!(
+                f,
+                "{node} runs no resource, but still uses shared storage (lockspace {}); unmount or \
+                 deactivate it there",
+                lockspaces.join(", ")
             ),
             Self::PlanChanged { services } => write!(
                 f,

@@ -53,8 +53,12 @@ impl Estimate {
 
 impl Outage {
     fn text(&self) -> String {
-        let times = if self.is_repeated { "more than once, for up to" } else { "for" };
-        format!("{} was down {times} {}", self.service, duration(self.outage_ms))
+        let was_down = match (self.is_unfinished, self.is_repeated) {
+            (true, _) => "was still down after",
+            (false, true) => "was down more than once, for up to",
+            (false, false) => "was down for",
+        };
+        format!("{} {was_down} {}", self.service, duration(self.outage_ms))
     }
 }
 
@@ -121,7 +125,10 @@ impl Run {
                 format!("waiting for the replicas of {}", clones.join(", "))
             }
             (Phase::Verify, _) => "waiting for the check".to_owned(),
-            (Phase::Undo, _) => "removing its changes".to_owned(),
+            (Phase::Undo, _) if self.position.holds.pin.is_some() => {
+                "moving the service back".to_owned()
+            }
+            (Phase::Undo, _) => "waiting until the cluster is idle".to_owned(),
         }
     }
 
@@ -166,12 +173,14 @@ impl Run {
             false => format!("{service} ran on {}", nodes.join(", ")),
         };
         let mut lines: Vec<String> = left.services.iter().map(place).collect();
-        let absent = left.absent.iter();
-        lines.extend(absent.map(|node| format!("{node} was not online: pcs cluster start {node}")));
+        lines.extend(left.absent.iter().map(|node| {
+            format!("{node} was not online; if it is up but stays away: pcs cluster start {node}")
+        }));
+        lines.extend(
+            left.is_busy.then(|| "the cluster was still recovering; see 'pcs status'".to_owned()),
+        );
         if self.may_run_hook() {
-            lines.push(
-                "the hook may still be running; without pcsd, an abort needs --force".to_owned(),
-            );
+            lines.push("the hook may still be running".to_owned());
         }
         lines.push(match &self.position.holds.standby {
             Some(node) => format!("{node} stays in standby until the run is resumed or aborted"),
@@ -218,8 +227,9 @@ impl Run {
                 lines.push("No findings.".to_owned())
             }
             State::Stopped => lines.push(format!(
-                "Continue with 'pcs cluster {} --resume', or end the run with --abort.",
-                self.plan.kind.command()
+                "Continue with 'pcs cluster {} --resume', or end the run with --abort{}.",
+                self.plan.kind.command(),
+                if self.may_run_hook() { " (with --force while pcsd is silent)" } else { "" }
             )),
             _ => {}
         }

@@ -115,6 +115,9 @@ pub struct Outage {
     /// `true` if the step had further, shorter outages of the service.
     #[serde(default)]
     pub is_repeated: bool,
+    /// `true` if the service was still down when the step ended.
+    #[serde(default)]
+    pub is_unfinished: bool,
 }
 
 /// One step of a run.
@@ -248,6 +251,9 @@ pub struct Left {
     pub absent: Vec<String>,
     /// The nodes of each service that the run has interrupted. Empty if a part of it is down.
     pub services: BTreeMap<String, Vec<String>>,
+    /// `true` if the cluster still had work to do.
+    #[serde(default)]
+    pub is_busy: bool,
 }
 
 /// A drill or a rolling restart that has begun.

@@ -5,8 +5,9 @@
 //! - After a run that is done or aborted, the configuration is what it was, apart from the changes of
 //!   other clients.
 //! - A step takes a node down only if the other members can continue and can run its resources.
+//! - A step stops no node that has a lockspace, because that would get it fenced.
 //! - A step requests one fencing and starts one hook in each attempt.
-//! - A run starts the node that it has taken down, unless a forced abort or a time limit ends its wait.
+//! - A host that a run has taken down starts the cluster again, whatever happens to the other nodes.
 //! - A hold does not keep a service down in an idle cluster.
 //!
 //! Exemptions:
@@ -15,9 +16,7 @@
 //!   score. The scheduler breaks ties by the present places, so the timing of that abort decides them.
 //!   After such a difference, the run stops before it interrupts a service that its plan has not shown.
 //! - A promotion can give up the records of a run (invariant 3). The remaining nodes then cannot know
-//!   of its last fencing, hook or stop.
-//! - A node without the log cannot start a host either if it has missed the record of the stop. The
-//!   operator starts the host then.
+//!   of its last fencing or hook, and may repeat it.
 
 use std::collections::BTreeSet;
 
@@ -56,6 +55,7 @@ fn may_have_lost_records(world: &World) -> bool {
 pub(crate) fn check(world: &mut World) -> Result<(), String> {
     check_quorum(world)?;
     check_outage(world)?;
+    check_promises(world)?;
     let Some(run) = world.procedures.run() else { return Ok(()) };
     let since = world.procedures.seen.phase_since.max(world.schedule.faults_end_at);
     let is_quiet = (world.calm || world.procedures.is_sheltered())
@@ -168,6 +168,12 @@ pub(crate) fn check_effect(
     if others.is_empty() || (2 * others.len() < world.hosts.len() && !lowers_quorum) {
         return Err(format!("invariant 28: {effect:?} leaves only {others:?}"));
     }
+    let is_loaded =
+        matches!(run.step().map(|step| &step.task), Some(Task::Fence { is_emptied: false, .. }));
+    let lockspaces = daemon.live_info(world.daemon_clocks(node)).lockspaces;
+    if let Some(one) = lockspaces.iter().find(|one| one.has_member(name) && !is_loaded) {
+        return Err(format!("invariant 28: {effect:?} hits a member of {}", one.name));
+    }
     let active = &world.hosts[&target].active;
     let Some(resource) = RESOURCES.into_iter().find(|id| active.contains(*id)) else {
         return Ok(());
@@ -177,20 +183,20 @@ pub(crate) fn check_effect(
         world.setting.arbitrator != Some(*other)
             && standby.is_none_or(|one| one.get("value") != Some("on"))
     };
-    let is_loaded =
-        matches!(run.step().map(|step| &step.task), Some(Task::Fence { is_emptied: false, .. }));
     match is_loaded && (others.iter().any(can_take_over) || !world.remote_hosts.is_empty()) {
         true => Ok(()),
         false => Err(format!("invariant 28: {effect:?} takes {resource} down")),
     }
 }
 
-/// Checks that a run may leave the cluster on `node` stopped. `is_awaited` is set if the record says
-/// that the node is down, but no driver runs.
-pub(crate) fn check_left_node(world: &World, node: NodeId, is_awaited: bool) -> Result<(), String> {
-    match is_awaited || world.procedures.seen.is_cut_short || may_have_lost_records(world) {
-        true => Ok(()),
-        false => Err(format!("invariant 28: the run has left the cluster on n{node} stopped")),
+/// Checks that no host stays stopped because of a run.
+fn check_promises(world: &World) -> Result<(), String> {
+    let mut hosts = world.procedures.hosts.iter();
+    match hosts.find(|(_, host)| host.stopped_since.is_some() && host.comeback.is_none()) {
+        Some((node, _)) => {
+            Err(format!("invariant 28: the run has left the cluster on n{node} stopped"))
+        }
+        None => Ok(()),
     }
 }
 

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::NodeId;
-use model::journal::JournalEvent;
+use model::journal::{JournalEvent, Reason};
 use node::core::message::ToolId;
-use pcs::cluster::upkeep::HookState;
+use pcs::cluster::upkeep::{Comeback, HookState};
 use procedure::{Driver, Effect, Hosts};
 use status::events::Event;
 use status::procedure::{Kind, Ledger, Phase, Run};
@@ -146,6 +146,8 @@ pub(crate) struct Upkeep {
     pub(crate) stopping: Option<u64>,
     /// The time since which the cluster stays stopped until a request starts it.
     pub(crate) stopped_since: Option<u64>,
+    /// The promise to come back, with the time of its last renewal. It outlasts a boot.
+    pub(crate) comeback: Option<(Comeback, u64)>,
     /// `true` if a run has requested a fencing in this boot.
     pub(crate) is_fenced: bool,
     pub(crate) is_rebooting: bool,
@@ -162,9 +164,7 @@ pub(crate) struct Observations {
     pub(crate) configuration: Option<BTreeSet<String>>,
     /// The fencings and hooks that have begun.
     pub(crate) begun: BTreeSet<String>,
-    /// `true` if a forced abort or a time limit has cut a phase short since all hosts last ran the
-    /// cluster.
-    pub(crate) is_cut_short: bool,
+
     /// `true` if a DC has aborted a transition since the first run began.
     pub(crate) has_replanned: bool,
     /// The time since which an idle DC has had a hold while a service was down.
@@ -225,7 +225,7 @@ impl Procedures {
             return Self::default();
         }
         let script = Script::draw(&mut random, setting);
-        // A node that leaves with a lockspace is fenced.
+        // The lockspaces have faults of their own.
         let can_succeed = setting.lockspaces == 0
             && (setting.fencing.works() || script.kind != Kind::Drill || !script.ends_boots);
         let is_undisturbed = random.permille(300) && can_succeed;
@@ -238,11 +238,15 @@ impl Procedures {
         self.seen.ledger.current()
     }
 
-    /// Returns the node that the current step has taken down, or is taking down.
-    pub(crate) fn absent_target(&self) -> Option<NodeId> {
-        let run =
-            self.run().filter(|run| (Phase::Stop..=Phase::Start).contains(&run.position.phase));
+    /// Returns the node that the current step is fencing.
+    fn fencing_target(&self) -> Option<NodeId> {
+        let run = self.run().filter(|run| matches!(run.position.phase, Phase::Fence | Phase::Boot));
         run?.step()?.task.target().map(node_named)
+    }
+
+    /// Returns the node that the newest run keeps in standby.
+    pub(crate) fn standby(&self) -> Option<NodeId> {
+        self.run()?.position.holds.standby.as_deref().map(node_named)
     }
 
     pub(crate) fn host(&mut self, node: NodeId) -> &mut Upkeep {
@@ -279,18 +283,27 @@ impl Procedures {
 
     /// Resets the pcsd of a host that boots.
     pub(crate) fn note_boot(&mut self, node: NodeId, now: u64) {
-        let is_awaited = self.absent_target() == Some(node);
+        let is_awaited = self.fencing_target() == Some(node);
         let Some((host, script)) = self.hosts.get_mut(&node).zip(self.script) else { return };
         let is_taken_down = (host.is_fenced && is_awaited) || host.stopped_since.is_some();
         let stopped_since = (is_taken_down && !script.starts_at_boot).then_some(now);
-        *host = Upkeep { stopped_since, ..Upkeep::default() };
+        let comeback = host.comeback.take().map(|(comeback, _)| (comeback, now));
+        *host = Upkeep { stopped_since, comeback, ..Upkeep::default() };
     }
 
     /// Stores an event on a host. Only a driver reads them.
     pub(crate) fn store(&mut self, node: NodeId, event: &Event) {
         if self.script.is_some() {
-            let is_abort =
-                matches!(JournalEvent::from_line(&event.line), Some(JournalEvent::Aborted { .. }));
+            let what = JournalEvent::from_line(&event.line);
+            let is_abort = matches!(what, Some(JournalEvent::Aborted { .. }));
+            // A late grant starts services that the plan of the run does not know.
+            let is_grant = |reason: &Reason| matches!(reason, Reason::TicketGranted(_));
+            if matches!(&what, Some(JournalEvent::Plan { reasons, .. }) if reasons.iter().any(is_grant))
+                && self.checker.is_some()
+                && self.treatment == Treatment::Undisturbed
+            {
+                self.treatment = Treatment::Faults;
+            }
             self.seen.has_replanned |= is_abort && self.run().is_some();
             self.events.entry(node).or_default().push(event.clone());
         }
