@@ -156,7 +156,7 @@ mod tests {
         assert!(is_changing(&paths) && std::fs::read(&file).unwrap() == [1; 128]);
         take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() }).unwrap();
         assert!(is_changing(&paths) && std::fs::read(&file).unwrap() == [2; 128]);
-        take_step(&paths, &Step::Finish { id: ID }).unwrap();
+        take_step(&paths, &Step::Finish { id: ID, hosts: [].into() }).unwrap();
         assert_eq!(read_change_record(&paths).unwrap(), ChangeRecord { id: ID, keys: Vec::new() });
         assert!(!paths.corosync_authkey().exists());
     }

@@ -140,7 +140,7 @@ impl Change {
         match self.phase {
             Phase::Accept => Step::Accept { id, key: self.key.clone() },
             Phase::Switch => Step::Switch { id, hosts: self.hosts.clone() },
-            Phase::Finish => Step::Finish { id },
+            Phase::Finish => Step::Finish { id, hosts: self.hosts.clone() },
         }
     }
 

@@ -72,8 +72,8 @@ pub enum Step {
     Accept { id: ChangeId, key: Key },
     /// Sends with the new key, which `hosts` have accepted.
     Switch { id: ChangeId, hosts: BTreeSet<NodeId> },
-    /// Drops all keys except the new one.
-    Finish { id: ChangeId },
+    /// Drops all keys except the new one, with which `hosts` send.
+    Finish { id: ChangeId, hosts: BTreeSet<NodeId> },
 }
 
 /// The reason why a host refuses a step.
@@ -86,7 +86,7 @@ pub enum StepError {
     OutOfOrder,
     #[error("the new key has fewer than {KEY_BYTES_MIN} bytes")]
     TooShort,
-    #[error("the node with the ID {0} may be running, and does not have the new key")]
+    #[error("the node with the ID {0} may be running, and does not use the new key")]
     WouldCutOff(NodeId),
 }
 
@@ -94,9 +94,10 @@ impl Step {
     /// Checks that this step cuts off no node that the host's running daemon depends on.
     ///
     /// # Errors
-    /// Returns [`StepError::WouldCutOff`] if a node that was left out has started meanwhile.
+    /// Returns [`StepError::WouldCutOff`] if a node that was left out has started meanwhile. It can
+    /// join even after the switch, if an interrupted change has made it accept the new key.
     pub fn check(&self, daemon: &DaemonState) -> Result<(), StepError> {
-        let Self::Switch { hosts, .. } = self else { return Ok(()) };
+        let (Self::Switch { hosts, .. } | Self::Finish { hosts, .. }) = self else { return Ok(()) };
         match daemon.may_run.difference(hosts).next() {
             Some(node) => Err(StepError::WouldCutOff(*node)),
             None => Ok(()),
@@ -152,7 +153,7 @@ impl Keys {
     /// # Errors
     /// Returns an error if the step belongs to another change than the last one, or comes too early.
     pub fn after(&self, step: &Step) -> Result<Self, StepError> {
-        let (Step::Accept { id, .. } | Step::Switch { id, .. } | Step::Finish { id }) = step;
+        let (Step::Accept { id, .. } | Step::Switch { id, .. } | Step::Finish { id, .. }) = step;
         if *id < self.record.id {
             return Err(StepError::Superseded);
         }

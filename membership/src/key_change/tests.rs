@@ -78,7 +78,8 @@ fn hosts_accept_each_other_in_every_order_of_two_changes_and_a_sync_ends_them() 
 #[test]
 fn a_step_counts_once_in_order_and_only_for_the_last_change() {
     let id = ChangeId { number: 1, nonce: 5 };
-    let (accept, finish) = (Step::Accept { id, key: key(2) }, Step::Finish { id });
+    let (accept, finish) =
+        (Step::Accept { id, key: key(2) }, Step::Finish { id, hosts: BTreeSet::new() });
     let switch = Step::Switch { id, hosts: BTreeSet::new() };
     assert_eq!(keys(1).after(&switch), Err(StepError::OutOfOrder));
     assert_eq!(
@@ -115,10 +116,12 @@ fn a_node_is_left_out_only_if_it_is_off_and_cannot_serve_without_the_others() {
 }
 
 #[test]
-fn a_host_does_not_switch_while_it_hears_a_node_that_was_left_out() {
-    let step = Step::Switch { id: ChangeId::default(), hosts: [NodeId(1), NodeId(2)].into() };
-    assert_eq!(step.check(&quorate(&[1, 2])), Ok(()));
-    assert_eq!(step.check(&quorate(&[1, 3])), Err(StepError::WouldCutOff(NodeId(3))));
+fn a_host_does_not_switch_or_finish_while_it_hears_a_node_that_was_left_out() {
+    let (id, hosts) = (ChangeId::default(), BTreeSet::from([NodeId(1), NodeId(2)]));
+    for step in [Step::Switch { id, hosts: hosts.clone() }, Step::Finish { id, hosts }] {
+        assert_eq!(step.check(&quorate(&[1, 2])), Ok(()));
+        assert_eq!(step.check(&quorate(&[1, 3])), Err(StepError::WouldCutOff(NodeId(3))));
+    }
 }
 
 #[test]
