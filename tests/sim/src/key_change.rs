@@ -29,13 +29,13 @@ impl World {
         &mut self,
         to: NodeId,
         link: LinkId,
-        key: Option<KeyId>,
+        (key, sent_at): (Option<KeyId>, u64),
         heartbeat: Box<Heartbeat>,
     ) {
         if self.keys.accepts(to, key) {
             return self.hear(to, link, heartbeat);
         }
-        self.record_check(keys::check_refusal(self, heartbeat.from, to));
+        self.record_check(keys::check_refusal(self, heartbeat.from, to, sent_at));
         let (address, claims) = (format!("n{}", heartbeat.from), Some(heartbeat.from));
         self.group_event(to, Event::Unreadable { address, claims, why: Unreadable::WrongKey });
     }
@@ -191,7 +191,7 @@ impl World {
                 state.last_switch = state.last_switch.max(*id);
                 state.included.retain(|node| hosts.contains(node));
             }
-            Step::Finish { id } if *id == state.last_switch => {
+            Step::Finish { id, .. } if *id == state.last_switch => {
                 state.included.clone_from(&request.hosts);
             }
             Step::Accept { .. } | Step::Finish { .. } => {}

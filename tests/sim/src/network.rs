@@ -83,7 +83,8 @@ impl World {
                 let longest = if self.random.permille(100) { delay } else { delay.min(3) };
                 let after = self.random.between(0, longest);
                 let (key, heartbeat) = (self.keys.sending_key(from), Box::new(heartbeat.clone()));
-                self.after(after, SimEvent::HeartbeatArrives { to, link, key, heartbeat });
+                let sent_at = self.now;
+                self.after(after, SimEvent::HeartbeatArrives { to, link, key, sent_at, heartbeat });
             }
         }
     }

@@ -87,6 +87,7 @@ pub(crate) enum SimEvent {
         link: LinkId,
         /// The key that sealed it, in a seed with key changes.
         key: Option<KeyId>,
+        sent_at: u64,
         heartbeat: Box<Heartbeat>,
     },
     /// The main loop's timer fires.
@@ -534,8 +535,8 @@ impl World {
             SimEvent::StartDaemon { node, boots } => self.start_daemon(node, boots),
             SimEvent::StartExecutor { node, boots } => self.start_executor(node, boots),
             SimEvent::GroupWake { node, life } => self.group_wakes(node, life),
-            SimEvent::HeartbeatArrives { to, link, key, heartbeat } => {
-                self.open_heartbeat(to, link, key, heartbeat);
+            SimEvent::HeartbeatArrives { to, link, key, sent_at, heartbeat } => {
+                self.open_heartbeat(to, link, (key, sent_at), heartbeat);
             }
             SimEvent::DaemonTick { node, life } => self.daemon_ticks(node, life),
             SimEvent::Input { node, life, input } => self.input(node, life, *input),

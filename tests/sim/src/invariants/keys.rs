@@ -8,6 +8,9 @@ use model::NodeId;
 
 use crate::world::World;
 
+/// The age from which a heartbeat may be refused. Only a paused receiver sees such an old one.
+const STALE_MS: u64 = 1_000;
+
 /// Checks that the files and the daemon of each host accept the keys with which the others send.
 pub(crate) fn check(world: &World) -> Result<(), String> {
     let state = &world.keys;
@@ -27,8 +30,15 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
 }
 
 /// Judges a heartbeat that `receiver` has refused. It may have been under way during a step.
-pub(crate) fn check_refusal(world: &World, sender: NodeId, receiver: NodeId) -> Result<(), String> {
-    if [sender, receiver].iter().all(|node| world.keys.included.contains(node)) {
+pub(crate) fn check_refusal(
+    world: &World,
+    sender: NodeId,
+    receiver: NodeId,
+    sent_at: u64,
+) -> Result<(), String> {
+    if world.now < sent_at + STALE_MS
+        && [sender, receiver].iter().all(|node| world.keys.included.contains(node))
+    {
         return Err(format!("invariant 27: n{receiver} refuses a heartbeat of n{sender}"));
     }
     Ok(())

@@ -14,6 +14,7 @@
 //! - An undisturbed run may report that the slow stop or a migration came near its timeout. They do.
 //! - It may report differences from its plan if the DC has aborted a transition, as for a new promotion
 //!   score. The scheduler breaks ties by the present places, so the timing of that abort decides them.
+//!   The same holds if a fenced node is back before its services have failed over.
 //!   After such a difference, the run stops before it interrupts a service that its plan has not shown.
 //! - A promotion can give up the records of a run (invariant 3). The remaining nodes then cannot know
 //!   of its last fencing or hook, and may repeat it.

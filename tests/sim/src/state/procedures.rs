@@ -165,7 +165,8 @@ pub(crate) struct Observations {
     /// The fencings and hooks that have begun.
     pub(crate) begun: BTreeSet<String>,
 
-    /// `true` if a DC has aborted a transition since the first run began.
+    /// `true` if, since the first run began, a DC has aborted a transition, or a fenced node has
+    /// joined before its services were recovered.
     pub(crate) has_replanned: bool,
     /// The time since which an idle DC has had a hold while a service was down.
     pub(crate) outage_since: Option<u64>,
@@ -295,16 +296,18 @@ impl Procedures {
     pub(crate) fn store(&mut self, node: NodeId, event: &Event) {
         if self.script.is_some() {
             let what = JournalEvent::from_line(&event.line);
-            let is_abort = matches!(what, Some(JournalEvent::Aborted { .. }));
+            let has_reason = |is_wanted: fn(&Reason) -> bool| matches!(&what, Some(JournalEvent::Plan { reasons, .. }) if reasons.iter().any(is_wanted));
             // A late grant starts services that the plan of the run does not know.
-            let is_grant = |reason: &Reason| matches!(reason, Reason::TicketGranted(_));
-            if matches!(&what, Some(JournalEvent::Plan { reasons, .. }) if reasons.iter().any(is_grant))
+            if has_reason(|reason| matches!(reason, Reason::TicketGranted(_)))
                 && self.checker.is_some()
                 && self.treatment == Treatment::Undisturbed
             {
                 self.treatment = Treatment::Faults;
             }
-            self.seen.has_replanned |= is_abort && self.run().is_some();
+            let is_back_early = has_reason(|reason| matches!(reason, Reason::Fenced(_)))
+                && has_reason(|reason| matches!(reason, Reason::Joined(_)));
+            let is_abort = matches!(what, Some(JournalEvent::Aborted { .. }));
+            self.seen.has_replanned |= (is_abort || is_back_early) && self.run().is_some();
             self.events.entry(node).or_default().push(event.clone());
         }
     }
