@@ -88,6 +88,9 @@ struct Arguments {
     /// With --enumerate, run only every Nth case
     #[arg(long, value_name = "N", requires = "enumerate")]
     every: Option<NonZero<usize>>,
+    /// With --enumerate, begin with this case
+    #[arg(long, value_name = "N", requires = "enumerate", default_value_t = 0)]
+    first_case: usize,
     /// With --enumerate, run only this case
     #[arg(long, value_name = "N", requires = "enumerate", conflicts_with = "every")]
     case: Option<usize>,
@@ -176,7 +179,11 @@ fn enumerate(arguments: &Arguments, seed: u64) -> ExitCode {
             }
         }
     }
-    let cases = cases.into_iter().enumerate().step_by(arguments.every.map_or(1, NonZero::get));
+    let cases = cases
+        .into_iter()
+        .enumerate()
+        .skip(arguments.first_case)
+        .step_by(arguments.every.map_or(1, NonZero::get));
     let cases: Vec<_> =
         cases.filter(|(number, _)| arguments.case.is_none_or(|only| only == *number)).collect();
     on_threads(arguments, || {

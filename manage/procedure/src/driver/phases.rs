@@ -209,6 +209,10 @@ impl Poll<'_> {
 
     /// Fails unless the cluster can do without the node right now.
     fn require_spare(&self, node: &str) -> Result<(), Finding> {
+        // That boot would later pass for the one that this step has caused.
+        if self.has_booted(node) {
+            return Err(Finding::NodeLost { node: node.to_owned() });
+        }
         if matches!(self.task, Task::Fence { is_emptied: false, .. }) {
             return Forecast::new(self.facts.cluster, &[]).after(self.task).map(drop);
         }

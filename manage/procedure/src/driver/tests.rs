@@ -237,6 +237,17 @@ fn a_boot_of_another_node_that_no_member_has_seen_stops_the_run() {
 }
 
 #[test]
+fn a_boot_before_the_stop_or_the_fencing_proves_nothing() {
+    for (task, phase) in [(restart(), Phase::Stop), (fence(true), Phase::Fence)] {
+        let mut bench = Bench::new(task);
+        bench.reach(phase);
+        bench.host("n2").boot_id.push('+');
+        assert_eq!(bench.finish(), [""; 0]);
+        assert_eq!(bench.run().surprise, Some(Finding::NodeLost { node: "n2".to_owned() }));
+    }
+}
+
+#[test]
 fn a_hook_is_not_started_on_a_host_that_may_have_booted() {
     for hook in [Some(HookState::Unknown), None] {
         let mut bench = Bench::new(restart());
