@@ -304,8 +304,9 @@ impl Procedures {
             {
                 self.treatment = Treatment::Faults;
             }
-            let is_back_early = has_reason(|reason| matches!(reason, Reason::Fenced(_)))
-                && has_reason(|reason| matches!(reason, Reason::Joined(_)));
+            let is_back_early =
+                has_reason(|reason| matches!(reason, Reason::Fenced(_) | Reason::NewDc))
+                    && has_reason(|reason| matches!(reason, Reason::Joined(_)));
             let is_abort = matches!(what, Some(JournalEvent::Aborted { .. }));
             self.seen.has_replanned |= (is_abort || is_back_early) && self.run().is_some();
             self.events.entry(node).or_default().push(event.clone());
