@@ -1,9 +1,10 @@
-//! `systole install-manual`: the manual pages of the program, its tools and corosync.conf.
+//! `systole install-manual`: the manual pages of the program, its tools, its agents and
+//! corosync.conf.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use pcs_cli::manual::escape_roff;
+use pcs_cli::roff::escape_roff;
 
 use crate::command::grammar;
 use crate::compatible::LINKS;
@@ -12,7 +13,7 @@ const SOURCE: &str = concat!("systole ", env!("SYSTOLE_VERSION"));
 
 const SEE_ALSO: &str = ".SH SEE ALSO\n.BR pcs (8),\n.BR systole (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n";
 
-/// Writes the manual pages into the `man5` and `man8` subdirectories of `directory`.
+/// Writes the manual pages into the `man5`, `man7` and `man8` subdirectories of `directory`.
 pub(crate) fn install(directory: &Path) -> Result<(), String> {
     let mut pages =
         vec![("man5/corosync.conf.5".to_owned(), include_str!("corosync.conf.5").to_owned())];
@@ -24,6 +25,8 @@ pub(crate) fn install(directory: &Path) -> Result<(), String> {
             if name == "pcs" { pcs_cli::manual::page() } else { page_of_tool(name, purpose)? };
         pages.push((format!("man8/{name}.8"), page));
     }
+    let agents = pcs_cli::reference::agent_pages().into_iter();
+    pages.extend(agents.map(|(name, page)| (format!("man7/{name}"), page)));
     for (name, page) in pages {
         let file = directory.join(name);
         std::fs::create_dir_all(file.parent().unwrap_or(directory))

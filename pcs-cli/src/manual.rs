@@ -1,6 +1,7 @@
 //! Generates the pcs man page from the table of command usages, for
 //! `systole install-manual DIRECTORY`.
 
+use crate::roff::escape_roff;
 use crate::usage;
 use crate::usage::{AREAS, GLOBAL};
 
@@ -12,11 +13,27 @@ const VALUES: [(&str, &str); 4] = [
     ("--request-timeout", "=<seconds>"),
 ];
 
-/// Escapes text for roff.
-pub fn escape_roff(text: &str) -> String {
-    let escaped = text.replace('\\', "\\e").replace('-', "\\-").replace('\'', "\\(aq");
-    if escaped.starts_with(['.', '\'']) { format!("\\&{escaped}") } else { escaped }
-}
+/// The commands that a version of pcs has removed, with their replacements. Error messages refer to
+/// these sections.
+const CHANGES: [(&str, &[(&str, &str)]); 2] = [
+    (
+        "0.12",
+        &[
+            ("cluster certkey", "Use 'pcs pcsd certkey'."),
+            ("cluster pcsd-status", "Use 'pcs pcsd status'."),
+            (
+                "constraint rule",
+                "Create one constraint for each rule, with 'pcs constraint location RESOURCE rule'.",
+            ),
+            ("resource failcount reset", "Use 'pcs resource cleanup'."),
+            (
+                "other options",
+                "A command refuses an option that has no effect on it. 'pcs help AREA COMMAND' lists its options.",
+            ),
+        ],
+    ),
+    ("0.11", &[("cluster uidgid rm", "Use 'pcs cluster uidgid delete'.")]),
+];
 
 /// Returns the page `pcs(8)`.
 pub fn page() -> String {
@@ -55,6 +72,13 @@ pub fn page() -> String {
             page.push_str(&format!(".TP\n\\fB{words}\\fR {arguments}\n{}\n", escape_roff(about)));
         }
     }
+    page.push_str(&crate::reference::roff_sections());
+    for (version, changes) in CHANGES {
+        page.push_str(&format!(".SH CHANGES IN PCS\\-{version}\n"));
+        for (old, new) in changes {
+            page.push_str(&format!(".TP\n\\fB{}\\fR\n{}\n", escape_roff(old), escape_roff(new)));
+        }
+    }
     page.push_str(".SH EXAMPLES\n");
     for (.., about, examples) in usage::examples::ROWS {
         let lines: Vec<String> = examples.iter().map(|line| escape_roff(line)).collect();
@@ -79,12 +103,6 @@ pub fn page() -> String {
 #[cfg(test)]
 mod tests {
     use super::{escape_roff, page};
-
-    #[test]
-    fn text_is_text_to_roff() {
-        assert_eq!(escape_roff(".TH a-b \\n"), "\\&.TH a\\-b \\en");
-        assert_eq!(escape_roff("'x'"), "\\(aqx\\(aq");
-    }
 
     #[test]
     fn every_command_is_in_the_manual() {

@@ -72,7 +72,9 @@ fn the_examples_in_the_help_are_understood() {
         let (_, examples) = help.split_once("Examples:\n").unwrap_or_else(|| panic!("{help}"));
         for line in examples.lines().map(str::trim) {
             let output = home.shell(line);
-            for fault in ["Usage: pcs", "is not a valid", "nknown option", "missing value"] {
+            for fault in
+                ["Usage: pcs", "is not a valid", "nknown option", "missing value", "Deprecation"]
+            {
                 assert!(!output.contains(fault), "{line}\n{output}");
             }
         }

@@ -56,6 +56,12 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
         );
     }
     assert!(page("man8/pcs.8").unwrap().contains("\\-f\\fR <file>"));
+    for part in
+        ["on\\-fail", "migration\\-threshold", "CHANGES IN PCS\\-0.12", "CHANGES IN PCS\\-0.11"]
+    {
+        assert!(page("man8/pcs.8").unwrap().contains(part), "{part}");
+    }
+    assert!(page("man7/ocf_systole_check.7").unwrap().contains("\\fBinterface\\fR"));
     assert!(page("man8/systole-move-over-prepare.8").unwrap().contains("maintenance mode"));
     assert!(page("man5/corosync.conf.5").is_ok() && page("man8/systole-op-runner.8").is_err());
 }

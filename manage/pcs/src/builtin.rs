@@ -1,4 +1,5 @@
-//! Metadata of the built-in cluster properties, resource meta attributes and fence device options.
+//! Metadata of the built-in cluster properties, meta attributes, and options of operations and fence
+//! devices.
 
 use crate::metadata::{OptionClass, Parameter};
 
@@ -404,6 +405,130 @@ const PRIMITIVE: &[Row] = &[
     ),
 ];
 
+const CLONE: &[Row] = &[
+    ("clone-max", "integer", "one for each node", "", false, "The number of instances"),
+    ("clone-node-max", "integer", "1", "", false, "The largest number of instances on one node"),
+    (
+        "clone-min",
+        "integer",
+        "0",
+        "",
+        true,
+        "How many instances must be able to run before a resource that is ordered after the clone starts",
+    ),
+    (
+        "globally-unique",
+        "boolean",
+        "",
+        "",
+        true,
+        "Whether the instances differ from each other; the default is true if clone-node-max is above 1",
+    ),
+    (
+        "interleave",
+        "boolean",
+        "false",
+        "",
+        false,
+        "Whether an instance waits only for the instance of another clone on its own node",
+    ),
+    (
+        "notify",
+        "boolean",
+        "false",
+        "",
+        false,
+        "Whether each instance is told when another starts or stops",
+    ),
+    ("ordered", "boolean", "false", "", true, "Whether the instances start one after another"),
+    (
+        "promotable",
+        "boolean",
+        "false",
+        "",
+        true,
+        "Whether instances can be promoted, such as to the primary of a database",
+    ),
+    (
+        "promoted-max",
+        "integer",
+        "1",
+        "",
+        false,
+        "The number of promoted instances of a promotable clone",
+    ),
+    (
+        "promoted-node-max",
+        "integer",
+        "1",
+        "",
+        true,
+        "The largest number of promoted instances on one node",
+    ),
+];
+
+const OPERATION: &[Row] = &[
+    (
+        "interval",
+        "duration",
+        "",
+        "",
+        false,
+        "How often the operation is repeated; the default is 60s for a monitor, and 0 (once) for the others",
+    ),
+    (
+        "timeout",
+        "duration",
+        "20s",
+        "",
+        false,
+        "How long the operation may take before it has failed. 'pcs resource create' sets the timeouts that the agent suggests",
+    ),
+    (
+        "on-fail",
+        "select",
+        "",
+        "block|demote|fence|ignore|restart|restart-container|standby|stop",
+        false,
+        "The reaction to a failure. By default the resource restarts, but a failed stop fences the node, or blocks the resource if fencing is off. \
+      'block' leaves the resource alone, 'stop' keeps it stopped, 'standby' empties the node, and 'demote' keeps a promoted instance as a replica",
+    ),
+    (
+        "role",
+        "select",
+        "",
+        "Promoted|Started|Stopped|Unpromoted",
+        false,
+        "The role in which a monitor runs. Two monitors of a resource need different intervals",
+    ),
+    ("enabled", "boolean", "true", "", false, "Whether a recurring operation runs"),
+    ("start-delay", "duration", "0", "", true, "How long the node waits before the first run"),
+    (
+        "interval-origin",
+        "date",
+        "",
+        "",
+        true,
+        "A time from which the runs of a recurring operation are counted, such as 02:00",
+    ),
+    (
+        "record-pending",
+        "boolean",
+        "true",
+        "",
+        true,
+        "Has no effect: a running operation is always recorded",
+    ),
+    (
+        "OCF_CHECK_LEVEL",
+        "integer",
+        "",
+        "",
+        true,
+        "The depth of a monitor, for agents that have several",
+    ),
+];
+
 const FENCING: &[Row] = &[
     (
         "pcmk_host_argument",
@@ -506,6 +631,16 @@ pub fn options(class: OptionClass) -> Vec<Parameter> {
     }
 }
 
+/// Returns the metadata of the meta attributes that only clones have.
+pub fn clone_options() -> Vec<Parameter> {
+    CLONE.iter().map(parameter).collect()
+}
+
+/// Returns the metadata of the options that affect an operation.
+pub fn operation_options() -> Vec<Parameter> {
+    OPERATION.iter().map(parameter).collect()
+}
+
 /// Returns the choices of a meta attribute or a fence device option in Pacemaker's order.
 pub fn resource_choices(name: &str) -> Vec<String> {
     let rows = PRIMITIVE.iter().chain(FENCING).filter(|row| row.0 == name);
@@ -516,6 +651,17 @@ pub fn resource_choices(name: &str) -> Vec<String> {
 mod tests {
     use super::options;
     use crate::metadata::OptionClass;
+
+    #[test]
+    fn the_described_options_of_an_operation_are_those_that_commands_accept() {
+        use crate::operations::{ON_FAIL, OPTIONS};
+        let described = super::operation_options();
+        let mut names: Vec<&str> = described.iter().map(|one| one.name.as_str()).collect();
+        names.extend(["description", "id", "name"]);
+        names.sort_unstable();
+        assert_eq!(names, OPTIONS);
+        assert_eq!(described.iter().find(|one| one.name == "on-fail").unwrap().choices, ON_FAIL);
+    }
 
     #[test]
     fn a_select_has_choices_and_its_default_is_one_of_them() {

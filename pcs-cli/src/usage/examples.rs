@@ -93,8 +93,8 @@ pub(crate) const ROWS: &[Row] = &[
          'meta' how the cluster treats it. The members of a group run on one node and start in \
          their order.",
         &[
-            "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24 op monitor interval=10s --group web",
-            "pcs resource create proxy systemd:haproxy op monitor interval=10s --group web",
+            "pcs resource create ip ocf:heartbeat:IPaddr2 ip=192.0.2.10 cidr_netmask=24 op monitor interval=10s group web --future",
+            "pcs resource create proxy systemd:haproxy op monitor interval=10s group web --future",
             "pcs resource create dns systemd:named clone",
         ],
     ),

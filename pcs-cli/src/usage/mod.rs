@@ -278,7 +278,8 @@ pub(crate) fn help(words: &[&str]) -> String {
         return of_words(area, "", &[]);
     }
     let command = command.join(" ");
-    format!("{}{}", of(area, &command), examples::of(area, &command))
+    let options = crate::reference::help(&format!("{area} {command}"));
+    format!("{}{options}{}", of(area, &command), examples::of(area, &command))
 }
 
 /// Returns the usage of all commands.

@@ -112,27 +112,9 @@ pub(super) fn described(name: &str, kind: &str, default: &str, help: &str) -> Pa
     }
 }
 
-/// Returns the meta attributes that only clones have.
+/// Returns the usual meta attributes that only clones have.
 pub(super) fn clone_options() -> Vec<Parameter> {
-    [
-        ("clone-max", "integer", "one for each node", "The number of instances."),
-        ("clone-node-max", "integer", "1", "The largest number of instances on one node."),
-        ("promoted-max", "integer", "1", "The number of promoted instances of a promotable clone."),
-        (
-            "interleave",
-            "boolean",
-            "false",
-            "If true, an instance waits only for the instance of another clone on its own node.",
-        ),
-        (
-            "notify",
-            "boolean",
-            "false",
-            "If true, each instance is told when another starts or stops.",
-        ),
-    ]
-    .map(|(name, kind, default, help)| described(name, kind, default, help))
-    .into()
+    pcs::builtin::clone_options().into_iter().filter(|one| !one.advanced).collect()
 }
 
 /// Parses a text with one `NAME=VALUE` on each line.
