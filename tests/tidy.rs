@@ -734,3 +734,48 @@ fn files_named_in_the_documentation_exist() {
     assert!(seen > 50, "only {seen} paths found");
     assert!(missing.is_empty(), "{}", missing.join("\n"));
 }
+
+/// Returns the anchors that mdBook and GitHub give to the headings of a page.
+fn anchors_of(page: &str) -> Vec<String> {
+    let anchor = |heading: &str| {
+        let is_kept = |letter: &char| letter.is_alphanumeric() || " -_".contains(*letter);
+        heading.chars().filter(is_kept).collect::<String>().replace(' ', "-").to_lowercase()
+    };
+    let headings = page.lines().filter(|line| line.starts_with('#'));
+    headings.map(|line| anchor(line.trim_start_matches('#').trim())).collect()
+}
+
+#[test]
+fn the_book_has_every_page_and_all_links_resolve() {
+    let docs = root().join("docs");
+    let contents = fs::read_to_string(docs.join("SUMMARY.md")).unwrap();
+    let mut pages =
+        ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md"].map(|name| root().join(name)).to_vec();
+    let mut faults = Vec::new();
+    for name in fs::read_dir(&docs).unwrap().map(|entry| entry.unwrap().file_name()) {
+        let name = name.into_string().unwrap();
+        if name.ends_with(".md") {
+            if name != "SUMMARY.md" && !contents.contains(&format!("({name})")) {
+                faults.push(format!("docs/SUMMARY.md lacks {name}"));
+            }
+            pages.push(docs.join(name));
+        }
+    }
+    for page in &pages {
+        let text = fs::read_to_string(page).unwrap();
+        let links = text.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+        for link in links.filter(|link| !link.contains("://")) {
+            let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let target = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
+            let has_anchor = |text: String| anchors_of(&text).iter().any(|one| one == anchor);
+            let resolves = match anchor {
+                "" => target.exists(),
+                _ => fs::read_to_string(&target).is_ok_and(has_anchor),
+            };
+            if !resolves {
+                faults.push(format!("{}: {link}", relative_path(page)));
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}

@@ -77,6 +77,7 @@ mod steps;
 mod stopping;
 mod tickets;
 mod tutorial;
+mod tutorial_page;
 mod undo;
 mod upkeep;
 mod watchdog;
@@ -190,6 +191,7 @@ fn scenarios() -> Vec<Scenario> {
         answers::TESTS,
         explanations::TESTS,
         answers_page::TESTS,
+        tutorial_page::TESTS,
         history::TESTS,
         bad_input::TESTS,
         stopping::TESTS,

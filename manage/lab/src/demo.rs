@@ -49,6 +49,9 @@ pub struct Options {
     /// Show a load balancer instead: a web server ends and comes back, then a director is lost
     #[arg(long)]
     balancer: bool,
+    /// With --keep, only boot the hosts, so that you can follow the tutorial on them
+    #[arg(long, requires = "keep", conflicts_with_all = ["balancer", "fault"])]
+    empty: bool,
     /// The loopback port on which the process outside the lab accepts browsers
     #[arg(long, hide = true)]
     web_port: Option<u16>,
@@ -57,7 +60,7 @@ pub struct Options {
 /// Runs the demo: `systole demo`.
 pub fn main(options: &Options) -> ExitCode {
     let mut arguments = own_arguments();
-    if !options.keep || enter::is_inside() {
+    if !options.keep || options.empty || enter::is_inside() {
         return run_in_lab(&arguments, false, || inside(options));
     }
     let nodes = if options.balancer { balancer_demo::DIRECTORS } else { options.nodes };
@@ -74,6 +77,17 @@ fn inside(options: &Options) -> Result<bool, LabError> {
     let program = std::env::current_exe().map_err(io_error("find this program"))?;
     let directory = enter::directory();
 
+    if options.empty {
+        let plan =
+            ClusterPlan { nodes: options.nodes, links: 1, token_ms: None, own_agents: false };
+        let _power = PowerSwitch::install(&directory, |_| ())?;
+        let mut cluster = Cluster::boot(plan, &program, &directory)?;
+        out(&format!(
+            "The hosts {} are up, with the password '{PASSWORD}' for hacluster.",
+            cluster.names()
+        ));
+        return demo_keep::run(&mut cluster, options.nodes, None, |_, _| Ok(())).map(|()| true);
+    }
     let real_time = can_have_real_time();
     let token_ms = real_time.then_some(1000);
     match token_ms {

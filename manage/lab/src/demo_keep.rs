@@ -52,7 +52,7 @@ pub(crate) fn run(
     let on = write_script(&lab, "on", &script)?;
     let switch = power::directory(&lab).display().to_string();
     let cut = write_script(&lab, "cut-power", &POWER_SCRIPT.replace("@SWITCH@", &switch))?;
-    out("\nThe cluster stays up.");
+    out("\nThe hosts stay up.");
     if let Some(port) = port {
         publish_pages(cluster, nodes, port)?;
     }
