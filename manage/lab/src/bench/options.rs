@@ -9,8 +9,8 @@ use clap::{ValueEnum, value_parser};
 pub struct Arguments {
     /// The benchmark to run
     what: Benchmark,
-    /// Hosts, 2 to 16
-    #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(2..=16))]
+    /// Hosts, 2 to 32
+    #[arg(long, value_name = "N", default_value_t = 3, value_parser = value_parser!(u8).range(2..=32))]
     nodes: u8,
     /// remote-scale, memory: remote nodes, up to 200 [default: 100; memory: 0]
     #[arg(long, value_name = "N", value_parser = value_parser!(u8).range(1..=200))]
