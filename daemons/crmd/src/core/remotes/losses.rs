@@ -320,7 +320,7 @@ impl Facts<'_> {
     /// other one stays. The scheduler would fence the remote node instead of stopping its resources.
     pub(in crate::core) fn last_routers(&self) -> Vec<NodeId> {
         let members = self.nodes.cluster_view().members.keys().copied();
-        let routers = members.filter(|node| !self.is_arbitrator(*node));
+        let routers = members.filter(|node| !self.is_arbitrator(*node) && !self.is_doomed(*node));
         let is_due = self.duty() == Duty::Dc
             && routers.clone().all(|node| self.members.is_leaving(node))
             && !self.has_unfenced_rival()
@@ -344,7 +344,7 @@ impl Facts<'_> {
     }
 
     /// Returns `true` if a remote node must get or keep a connection, because it has not reported
-    /// what it runs and still has time to do so.
+    /// what it runs and still has time to do so, or because its router must be fenced.
     fn needs_connection(&self, node: NodeId) -> bool {
         let is_awaited = |one: &MemberState| !one.has_joined() && one.fault().is_none();
         let is_joining = self.members.get(node).is_some_and(is_awaited)
@@ -352,7 +352,7 @@ impl Facts<'_> {
             && self.config.options().fencing
             && !self.is_empty(node)
             && !self.is_in_maintenance(node);
-        is_joining || self.needs_router(node)
+        is_joining || self.needs_router(node) || self.loses_router(node)
     }
 
     /// Returns `true` if a remote node may run resources, and there is still time to connect to it.
@@ -364,14 +364,15 @@ impl Facts<'_> {
         }) && self.is_missing(node)
     }
 
-    /// Returns `true` if a remote node may run resources, and its router is a member that must be
-    /// fenced.
+    /// Returns `true` if a member does not respond, and must be fenced.
+    fn is_doomed(&self, node: NodeId) -> bool {
+        let member = self.members.get(node).filter(|one| one.is_silent());
+        member.is_some_and(|one| self.treatment(node, one) == Treatment::Fence)
+    }
+
+    /// Returns `true` if a remote node may run resources, and its router must be fenced.
     fn loses_router(&self, node: NodeId) -> bool {
-        let is_doomed = |router: NodeId| {
-            let member = self.members.get(router).filter(|one| one.is_silent());
-            member.is_some_and(|one| self.treatment(router, one) == Treatment::Fence)
-        };
-        self.router(node).is_some_and(is_doomed)
+        self.router(node).is_some_and(|router| self.is_doomed(router))
             && !self.is_guest(node)
             && !self.is_empty(node)
             && !self.is_in_maintenance(node)
@@ -408,7 +409,7 @@ impl Facts<'_> {
                 && self.config.options().fencing
                 && self.hides_resources(node)
                 && self.has_mark(node, RemoteMark::Closed);
-            let value = if is_unknown || self.needs_connection(node) || self.loses_router(node) {
+            let value = if is_unknown || self.needs_connection(node) {
                 "true"
             } else if is_closed {
                 pengine::IF_ACTIVE

@@ -342,6 +342,23 @@ fn router_lost_while_all_stop() -> Cluster {
 }
 
 #[test]
+fn a_stopping_node_replaces_a_router_that_hangs() {
+    for fault in [Fault::Executor, Fault::Connection] {
+        let mut cluster = stopping_cluster();
+        cluster.slow.clear();
+        let node = cluster.id("ser2");
+        cluster.world.histories.remove(&node);
+        cluster.world.handle(Event::Unresponsive { node, fault });
+        cluster.run(500);
+        assert_eq!(["ser2", "far"].map(|name| cluster.wants_fencing(name)), [true, false]);
+        lose_router(&mut cluster);
+        cluster.run(60_000);
+        assert!(!cluster.wants_fencing("far"), "{fault:?}");
+        assert!(cluster.next_calls().contains("start far on"), "{fault:?}");
+    }
+}
+
+#[test]
 fn a_last_router_starts_nothing_else_while_the_remote_node_joins() {
     let mut cluster = router_lost_while_all_stop();
     let history = cluster.world.histories[&cluster.id("far")].clone();
