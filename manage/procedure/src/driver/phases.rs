@@ -226,8 +226,7 @@ impl Poll<'_> {
         }
         self.limit(Awaited::Boot { node: node.to_owned() }).or_else(|| {
             if self.host(node)?.is_cluster_running {
-                let reason = format!("the cluster was started on {node} before its reboot");
-                return Some(self.give_up(Finding::RequestFailed { reason }));
+                return Some(self.give_up(Finding::StartedEarly { node: node.to_owned() }));
             }
             Some(Effect::Reboot { node: node.to_owned(), boot_id: self.former_boot(node)?.clone() })
         })

@@ -126,6 +126,8 @@ impl Poll<'_> {
                         | Finding::HostUnreachable { .. }
                         | Finding::TimedOut { .. }
                         | Finding::RequestFailed { .. }
+                        | Finding::StoppedByUser { .. }
+                        | Finding::StartedEarly { .. }
                 )
             ),
         };

@@ -49,8 +49,7 @@ impl Poll<'_> {
         if let Some(node) = self.task.target().filter(is_stopped)
             && (Phase::Stop..=Phase::Start).contains(&position.phase)
         {
-            let reason = format!("an administrator has stopped the cluster on {node}");
-            return Some(self.abandon(Finding::RequestFailed { reason }));
+            return Some(self.abandon(Finding::StoppedByUser { node: node.to_owned() }));
         }
         if self.is_ending() || position.phase == Phase::Check {
             return None;

@@ -213,7 +213,7 @@ fn a_node_that_comes_back_before_its_reboot_is_not_stopped_again() {
     bench.reach(Phase::Reboot);
     bench.set_running("n2", true);
     assert_eq!(bench.finish(), [""; 0]);
-    assert!(matches!(bench.run().surprise, Some(Finding::RequestFailed { .. })));
+    assert_eq!(bench.run().surprise, Some(Finding::StartedEarly { node: "n2".to_owned() }));
 }
 
 #[test]
@@ -223,6 +223,7 @@ fn a_node_that_a_user_has_stopped_stays_stopped() {
         bench.reach(phase);
         bench.host("n2").is_stopped_by_user = true;
         assert_eq!((bench.finish(), bench.run().state), (Vec::new(), State::Stopped));
+        assert_eq!(bench.run().surprise, Some(Finding::StoppedByUser { node: "n2".to_owned() }));
     }
 }
 

@@ -109,6 +109,14 @@ pub enum Finding {
     RequestFailed {
         reason: String,
     },
+    /// A user has stopped the cluster on the node that the step had taken down.
+    StoppedByUser {
+        node: String,
+    },
+    /// The cluster was started on a node between its stop and its reboot.
+    StartedEarly {
+        node: String,
+    },
     /// A user has removed the constraint or the standby of the run.
     HoldRemoved,
     /// A user has put the node in standby, so that its replicas cannot return.
@@ -255,6 +263,14 @@ impl fmt::Display for Finding {
                 output.lines().try_for_each(|line| write!(f, "\n    {line}"))
             }
             Self::RequestFailed { reason } => write!(f, "a request failed: {reason}"),
+            Self::StoppedByUser { node } => write!(
+                f,
+                "an administrator has stopped the cluster on {node}; to go on, first run 'pcs cluster start {node}'"
+            ),
+            Self::StartedEarly { node } => write!(
+                f,
+                "the cluster was started on {node} again before its reboot, so {node} was not rebooted"
+            ),
             Self::HoldRemoved => f.write_str("somebody has removed its standby or its constraint"),
             Self::LeftInStandby { node } => write!(
                 f,
