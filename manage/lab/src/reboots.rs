@@ -35,8 +35,10 @@ pub(crate) fn install_program(lab: &Path, tools: &Path) -> Result<(), LabError> 
 
 /// Asks for the boot of a host that the power switch has switched off.
 pub(crate) fn switch_on(lab: &Path, host: &str) {
-    // The write fails only for a name that is no host of the lab.
-    let _requested = fs::write(lab.join(host).join("reboot"), "switched on");
+    // The request must appear with its text, because an empty one is dropped if the host is off.
+    let (draft, request) = (lab.join(host).join("switch-on"), lab.join(host).join("reboot"));
+    // This fails only for a name that is no host of the lab.
+    let _requested = fs::write(&draft, "switched on").and_then(|()| fs::rename(&draft, request));
 }
 
 /// A service that reboots hosts at their request until it is dropped.
