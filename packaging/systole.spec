@@ -7,7 +7,7 @@
 %global library_suffix %{lua: if rpm.expand("%{?__isa_bits}") ~= "32" then print("()(64bit)") end}
 
 Name:           systole
-Version:        0.1.0
+Version:        0.2.0
 Release:        1%{?dist}
 Summary:        Cluster manager that runs services on exactly one of your machines
 License:        MIT OR Apache-2.0
