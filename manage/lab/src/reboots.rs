@@ -12,6 +12,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use exec::files::{self, FileOptions};
+
 use crate::console::{out, pause};
 use crate::error::{LabError, io_error};
 use crate::hosts::Host;
@@ -36,9 +38,9 @@ pub(crate) fn install_program(lab: &Path, tools: &Path) -> Result<(), LabError> 
 /// Asks for the boot of a host that the power switch has switched off.
 pub(crate) fn switch_on(lab: &Path, host: &str) {
     // The request must appear with its text, because an empty one is dropped if the host is off.
-    let (draft, request) = (lab.join(host).join("switch-on"), lab.join(host).join("reboot"));
-    // This fails only for a name that is no host of the lab.
-    let _requested = fs::write(&draft, "switched on").and_then(|()| fs::rename(&draft, request));
+    let request = lab.join(host).join("reboot");
+    // After a failure the host stays off, which the scenario notices.
+    let _requested = files::replace(&request, b"switched on", FileOptions::RUNTIME);
 }
 
 /// A service that reboots hosts at their request until it is dropped.
