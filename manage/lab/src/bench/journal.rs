@@ -1,10 +1,9 @@
 //! Implements `bench journal`, which measures the CPU cost of recording cluster events on a node.
 
-use std::fs;
 use std::time::{Duration, Instant};
 
 use super::options::Options;
-use super::steps::{failed, until_idle};
+use super::steps::{failed, processor_time, until_idle};
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
@@ -62,25 +61,13 @@ fn share_of_a_core(
     host: &Host,
     mut step: impl FnMut() -> Result<(), LabError>,
 ) -> Result<f64, LabError> {
-    let (began, before) = (Instant::now(), processor_time(host)?);
+    let (began, before) = (Instant::now(), processor_time(host, "systole node")?);
     while began.elapsed() < WINDOW {
         let stepped = Instant::now();
         step()?;
         pause(REFRESH_EVERY.saturating_sub(stepped.elapsed()));
     }
-    Ok(processor_time(host)?.saturating_sub(before).div_duration_f64(began.elapsed()))
-}
-
-/// Returns the CPU time of the node daemon's threads. It reads `schedstat`, because clock ticks are
-/// too coarse for fractions of a percent.
-fn processor_time(host: &Host) -> Result<Duration, LabError> {
-    let mut nanoseconds = 0;
-    for pid in host.processes_like("systole node")? {
-        for thread in fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
-            let text = fs::read_to_string(thread.path().join("schedstat")).unwrap_or_default();
-            nanoseconds +=
-                text.split(' ').next().and_then(|word| word.parse().ok()).unwrap_or(0_u64);
-        }
-    }
-    Ok(Duration::from_nanos(nanoseconds))
+    Ok(processor_time(host, "systole node")?
+        .saturating_sub(before)
+        .div_duration_f64(began.elapsed()))
 }

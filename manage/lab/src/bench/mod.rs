@@ -6,6 +6,7 @@ mod commands;
 mod failover;
 mod journal;
 mod keepalived;
+mod mass_failover;
 mod memory;
 mod monitors;
 mod options;
@@ -21,7 +22,7 @@ use std::time::{Duration, Instant};
 pub use options::Arguments;
 use options::{Benchmark, Options};
 pub use steps::until_idle;
-use steps::{TIMEOUT, dummies, wait_all_started};
+use steps::{TIMEOUT, dummies, processor_time, wait_all_started};
 pub use table::{Samples, Table};
 
 use crate::cluster::{Cluster, ClusterPlan};
@@ -101,6 +102,7 @@ fn measure(
         Benchmark::Balancer => balancer::run(&mut cluster, options, &mut table)?,
         Benchmark::Web => web::run(&cluster, options, &mut table)?,
         Benchmark::Scale => scale(&cluster, options, &mut table)?,
+        Benchmark::MassFailover => mass_failover::run(&mut cluster, options, &mut table)?,
         Benchmark::RemoteFailover => failover::remote_failover(&mut cluster, options, &mut table)?,
         Benchmark::RemoteScale => {
             let journal = journal.ok_or_else(|| steps::failed("the test agent is missing"))?;
@@ -112,9 +114,14 @@ fn measure(
 }
 
 fn formation(cluster: &Cluster, options: &Options, table: &mut Table) -> Result<(), LabError> {
+    let spent = || -> Result<Duration, LabError> {
+        cluster.lab.hosts().iter().map(|host| processor_time(host, "")).sum()
+    };
     for run in 0..options.runs {
+        let before = spent()?;
         let took = cluster.start_all()?;
         cluster.wait(0, TIMEOUT, "a DC", |output| output.code == 0, "crmadmin -D")?;
+        table.row("processor_ms").add_ms(spent()?.saturating_sub(before));
         table.row("start_all_ms").add_ms(took);
         if !options.json {
             note(&format!("run {}: {} ms", run + 1, took.as_millis()));

@@ -40,11 +40,11 @@ pub struct Arguments {
     /// failover: keep N tabs with the overview open on the surviving nodes, up to 32
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u8).range(..=32))]
     tabs: u8,
-    /// scale, monitors, balancer, web: how many resources; commands: how many more run meanwhile;
+    /// scale, mass-failover, monitors, balancer, web: how many resources; commands: how many more run meanwhile;
     /// remote-scale: how many on each remote node
     #[arg(long, value_name = "N")]
     resources: Option<u32>,
-    /// scale, remote-scale, commands, monitors, web: the monitor interval of those resources
+    /// scale, mass-failover, remote-scale, commands, monitors, web: the monitor interval of those resources
     #[arg(long, value_name = "SECONDS", default_value_t = 30)]
     monitors: u32,
     /// Print one JSON object instead of a table
@@ -56,7 +56,7 @@ pub struct Arguments {
 pub(crate) enum Benchmark {
     /// Outage of an address after a power loss of its node, and by `pcs node standby`
     Failover,
-    /// `pcs cluster start --all` until all nodes are online with a DC
+    /// `pcs cluster start --all` until all nodes are online with a DC, and its processor time
     Formation,
     /// Time of single commands
     Commands,
@@ -64,6 +64,8 @@ pub(crate) enum Benchmark {
     Memory,
     /// 1,000 resources pushed at once, until all are started
     Scale,
+    /// Power loss of a node that runs its share of 1,000 resources, beside the time of their agents alone
+    MassFailover,
     /// Processor time for the monitors of 1,000 addresses on one node
     Monitors,
     /// Processor time of a node that keeps 50 events a second

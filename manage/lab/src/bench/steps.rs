@@ -1,5 +1,6 @@
 //! Steps shared by several benchmarks.
 
+use std::fs;
 use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -9,6 +10,7 @@ use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
 use crate::error::LabError;
+use crate::hosts::Host;
 use crate::probe::Prober;
 
 pub(super) const ADDRESS: Ipv4Addr = Ipv4Addr::new(172, 25, 0, 100);
@@ -92,6 +94,20 @@ pub(crate) fn lose_power(
 
 pub fn until_idle(cluster: &Cluster, observer: usize) -> Result<(), LabError> {
     cluster.must(observer, "crm_resource --wait --timeout=60s").map(drop)
+}
+
+/// Returns the processor time of the threads of all processes whose command line contains `process`.
+/// It reads `schedstat`, because clock ticks are too coarse for fractions of a percent.
+pub(super) fn processor_time(host: &Host, process: &str) -> Result<Duration, LabError> {
+    let mut nanoseconds = 0;
+    for pid in host.processes_like(process)? {
+        for thread in fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
+            let text = fs::read_to_string(thread.path().join("schedstat")).unwrap_or_default();
+            nanoseconds +=
+                text.split(' ').next().and_then(|word| word.parse().ok()).unwrap_or(0_u64);
+        }
+    }
+    Ok(Duration::from_nanos(nanoseconds))
 }
 
 /// Returns a `<resources>` section with `count` Dummy resources named `d1`, `d2` and so on, each
