@@ -132,6 +132,7 @@ impl Network {
             self.peers.reconnect(*node);
         }
         self.update_addresses(view);
+        self.peers.set_members(|node| view.members.contains_key(&node));
     }
 
     /// For each member without a connection, sets the addresses to dial to those from which its

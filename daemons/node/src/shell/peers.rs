@@ -46,8 +46,11 @@ const DIAL_TIMEOUT: Duration = Duration::from_millis(700);
 /// The TLS handshake timeout, which ends port scans and half-open connections.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The interval between connection attempts. A restarting peer listens again within 100 ms.
+/// The interval between attempts to connect to a member. A restarting one listens again within 100 ms.
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(60);
+
+/// The interval between attempts to connect to a node that is not a member.
+const ABSENT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The interval of HTTP/2 pings, which detect a half-dead connection. Heartbeats detect a dead peer
 /// much sooner.
@@ -112,6 +115,7 @@ struct Outbox {
     buffer: SendBuffer,
     /// The peer's addresses, and a counter whose increment forces a reconnection.
     dial: watch::Sender<(Vec<SocketAddr>, u64)>,
+    is_member: watch::Sender<bool>,
     task: JoinHandle<()>,
     is_up: Arc<AtomicBool>,
 }
@@ -306,6 +310,13 @@ impl Peers {
         }
     }
 
+    /// Sets the peers that are members. The others are dialled only rarely.
+    pub(crate) fn set_members(&self, is_member: impl Fn(NodeId) -> bool) {
+        for (peer, outbox) in &self.outboxes {
+            outbox.is_member.send_replace(is_member(*peer));
+        }
+    }
+
     /// Updates a peer's addresses to those that its heartbeats come from. Name resolution may have
     /// given different ones or none.
     pub(crate) fn update_addresses(&self, peer: NodeId, addresses: Vec<SocketAddr>) {
@@ -324,6 +335,7 @@ impl Peers {
     fn open(&self, peer: &PeerAddress) -> Outbox {
         let (queue, messages) = mpsc::channel(OUTBOX_MAX);
         let (dial, orders) = watch::channel((peer.addresses.clone(), 0));
+        let (is_member, membership) = watch::channel(true);
         let (is_up, queued) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let link = Link {
             is_up: Arc::clone(&is_up),
@@ -334,6 +346,7 @@ impl Peers {
             inbox: self.inbox.clone(),
             messages,
             orders,
+            is_member: membership,
             connection: Connection::default(),
         };
         let buffer = SendBuffer::new(Instant::now());
@@ -345,6 +358,7 @@ impl Peers {
             queued,
             buffer,
             dial,
+            is_member,
             task: tokio::spawn(link.run()),
             is_up,
         }
@@ -435,6 +449,7 @@ struct Link {
     connection: Connection,
     queued: Arc<AtomicUsize>,
     orders: watch::Receiver<(Vec<SocketAddr>, u64)>,
+    is_member: watch::Receiver<bool>,
 }
 
 impl Link {
@@ -451,8 +466,11 @@ impl Link {
                     return;
                 }
             }
+            let is_member = *self.is_member.borrow();
+            let pause = if is_member { RECONNECT_INTERVAL } else { ABSENT_INTERVAL };
             tokio::select! {
-                () = tokio::time::sleep(RECONNECT_INTERVAL) => {}
+                () = tokio::time::sleep(pause) => {}
+                Ok(_) = self.is_member.wait_for(|is_member| *is_member), if !is_member => {}
                 changed = self.orders.changed() => if changed.is_err() { return },
             }
         }

@@ -73,7 +73,7 @@ impl Trust {
             roots.add(root.der().clone())?;
         }
         let issuer = Issuer::new(ca, derived_key(&keys.current.0, cluster)?);
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ED25519)?;
         let certificate =
             CertificateParams::new(vec![peer_name(cluster, me)])?.signed_by(&key, &issuer)?;
         let provider = exec::tls::provider();
