@@ -15,13 +15,30 @@ use super::beat::{Proposal, SetScore};
 /// A safety limit on the steps of one search. With 16 nodes, any network partition needs fewer than 400.
 const SEARCH_STEPS_MAX: usize = 50_000;
 
+/// A set of nodes, with one bit for each.
+type NodeMask = u64;
+
+// A node that is no longer listed still counts itself.
+const _: () = assert!(corosync_conf::NODES_MAX < NodeMask::BITS as usize);
+
+/// Returns the indices of the nodes in `mask`.
+fn indices(mut mask: NodeMask) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let lowest = (mask != 0).then(|| mask.trailing_zeros() as usize)?;
+        mask &= mask - 1;
+        Some(lowest)
+    })
+}
+
 /// The nodes that may be chosen for the next membership, and their connectivity.
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
     /// The votes of each node, including the local node.
     pub(super) votes: BTreeMap<NodeId, u32>,
-    /// The pairs of mutually connected nodes, stored in both orders.
-    pub(super) pairs: BTreeSet<(NodeId, NodeId)>,
+    /// The nodes that have a connection. A node's index is its bit in a [`NodeMask`].
+    connected: Vec<NodeId>,
+    /// The nodes that each of these is mutually connected to.
+    neighbors: Vec<NodeMask>,
     /// The number and digest of the membership that each node currently belongs to.
     pub(super) views: BTreeMap<NodeId, (u64, u64)>,
     /// Nodes that still report a working connection to a peer although that peer reports having
@@ -41,22 +58,41 @@ pub(super) struct Choice {
 }
 
 impl Candidates {
+    pub(super) fn new(arbitrators: BTreeSet<NodeId>) -> Self {
+        Self { arbitrators, ..Self::default() }
+    }
+
     /// Records that two nodes are mutually connected.
     pub(super) fn connect(&mut self, one: NodeId, two: NodeId) {
-        self.pairs.insert((one, two));
-        self.pairs.insert((two, one));
+        let [one, two] = [one, two].map(|node| {
+            self.index(node).unwrap_or_else(|| {
+                self.connected.push(node);
+                self.neighbors.push(0);
+                self.connected.len() - 1
+            })
+        });
+        self.neighbors[one] |= 1 << two;
+        self.neighbors[two] |= 1 << one;
+    }
+
+    /// Returns `true` if two different nodes are mutually connected.
+    pub(super) fn are_connected(&self, one: NodeId, two: NodeId) -> bool {
+        let both = self.index(one).zip(self.index(two));
+        both.is_some_and(|(one, two)| self.neighbors[one] & (1 << two) != 0)
+    }
+
+    fn index(&self, node: NodeId) -> Option<usize> {
+        self.connected.iter().position(|known| *known == node)
     }
 
     /// Returns the best fully connected set that contains `me` and no node from `without`.
     pub(super) fn best(&self, me: NodeId, without: &BTreeSet<NodeId>) -> Choice {
-        let open: Vec<NodeId> = self
-            .votes
-            .keys()
-            .copied()
-            .filter(|node| !without.contains(node) && self.pairs.contains(&(me, *node)))
-            .collect();
         let mut search = Search { candidates: self, best: self.score_set(vec![me]), steps: 0 };
-        search.grow(&mut vec![me], &open, &[]);
+        if let Some(own) = self.index(me) {
+            let excluded = without.iter().filter_map(|node| self.index(*node));
+            let open = excluded.fold(self.neighbors[own], |open, index| open & !(1 << index));
+            search.grow(1 << own, open, 0);
+        }
         search.best
     }
 
@@ -72,7 +108,7 @@ impl Candidates {
         for proposal in proposals {
             let members = &proposal.members;
             let reaches_all = |one: &NodeId| {
-                members.iter().all(|two| one == two || self.pairs.contains(&(*one, *two)))
+                members.iter().all(|two| one == two || self.are_connected(*one, *two))
             };
             if best.is_beaten_by(proposal) && members.iter().all(reaches_all) {
                 (best.members, best.score) = (members.clone(), proposal.score);
@@ -133,42 +169,24 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn grow(&mut self, chosen: &mut Vec<NodeId>, open: &[NodeId], done: &[NodeId]) {
+    fn grow(&mut self, chosen: NodeMask, mut open: NodeMask, mut done: NodeMask) {
         self.steps += 1;
         if self.steps > SEARCH_STEPS_MAX {
             return;
         }
-        if open.is_empty() {
-            if done.is_empty() {
-                let found = self.candidates.score_set(chosen.clone());
-                if found.compare(&self.best.score, &self.best.members) == Ordering::Greater {
-                    self.best = found;
-                }
+        let Candidates { connected, neighbors, .. } = self.candidates;
+        let reaches = indices(open | done).map(|index| neighbors[index] & open);
+        let Some(of_pivot) = reaches.max_by_key(|mask| mask.count_ones()) else {
+            let found = self.candidates.score_set(indices(chosen).map(|i| connected[i]).collect());
+            if found.compare(&self.best.score, &self.best.members) == Ordering::Greater {
+                self.best = found;
             }
             return;
-        }
-        let hears = |one: NodeId, two: NodeId| self.candidates.pairs.contains(&(one, two));
-        let pivot = open
-            .iter()
-            .chain(done)
-            .copied()
-            .max_by_key(|node| open.iter().filter(|other| hears(*node, **other)).count());
-        let branches: Vec<NodeId> = open
-            .iter()
-            .copied()
-            .filter(|node| pivot.is_none_or(|pivot| !hears(pivot, *node)))
-            .collect();
-        let mut open = open.to_vec();
-        let mut done = done.to_vec();
-        for node in branches {
-            let hears = |other: &NodeId| self.candidates.pairs.contains(&(node, *other));
-            let open_next: Vec<NodeId> = open.iter().copied().filter(hears).collect();
-            let done_next: Vec<NodeId> = done.iter().copied().filter(hears).collect();
-            chosen.push(node);
-            self.grow(chosen, &open_next, &done_next);
-            chosen.pop();
-            open.retain(|other| *other != node);
-            done.push(node);
+        };
+        for index in indices(open & !of_pivot) {
+            self.grow(chosen | 1 << index, open & neighbors[index], done & neighbors[index]);
+            open &= !(1 << index);
+            done |= 1 << index;
         }
     }
 }

@@ -3,7 +3,8 @@
 //!
 //! Heartbeats are neither acknowledged nor retried. Each one carries the sender's full state (the
 //! peers it hears, the view it proposes and its current view), so a lost heartbeat only delays
-//! agreement. A change triggers an extra heartbeat immediately.
+//! agreement. A change triggers an extra heartbeat immediately. In a large cluster, each of these
+//! would cause many more, so a node gathers the news of its peers for a moment.
 //!
 //! # Timing
 //!
@@ -84,6 +85,10 @@ pub struct Group {
     has_unsent_changes: bool,
     /// `true` if the membership, the vote count and the outgoing heartbeat must be recomputed.
     has_changes: bool,
+    /// `true` if heartbeats have brought news since the last recomputation.
+    has_news: bool,
+    /// The time until which such news is gathered.
+    gathers_until: Monotonic,
     /// The time at which the membership must be recomputed even if no event arrives.
     wake_at: Option<Monotonic>,
     next_beat: Monotonic,
@@ -146,6 +151,8 @@ impl Group {
             last_sent: None,
             has_unsent_changes: false,
             has_changes: true,
+            has_news: false,
+            gathers_until: now,
             wake_at: None,
             next_beat: now,
             started: now,
@@ -219,7 +226,11 @@ impl Group {
         // Recompute only if something has changed or a timer is due. Most heartbeats repeat the
         // previous one and change nothing.
         self.has_changes |= self.wake_at.is_some_and(|at| now >= at);
+        // A heartbeat must never carry a proposal that ignores what it reports.
+        let may_send = now >= self.next_beat || self.has_unsent_changes;
+        self.has_changes |= self.has_news && (now >= self.gathers_until || may_send);
         if self.has_changes {
+            (self.has_news, self.gathers_until) = (false, now + self.gathering_ms());
             self.announce_smallest_quorum(out);
             self.compare_quorum_settings();
             self.bar_lost_suspects(now);
@@ -246,6 +257,7 @@ impl Group {
             .map(|contact| contact.deadline(token, self.token_limit.applied_ms))
             .chain(links.filter(|link| link.up).map(|link| link.down_at))
             .chain(self.wake_at)
+            .chain(self.has_news.then_some(self.gathers_until))
             .chain(self.has_unsent_changes.then(|| self.budget.next_at(now)))
             .filter(|at| *at > now)
             .min();
@@ -275,6 +287,13 @@ impl Group {
         let listens = Some(self.listens_until);
         let own = [alone, held, settled, listens, self.follows_at(), self.withdraws_at()];
         peers.chain(own.into_iter().flatten()).chain(self.history.last_man_standing_at)
+    }
+
+    /// Returns the shortest time between two reactions to the news of peers. It grows with the number
+    /// of pairs, which limits the packets of the whole cluster: 0 up to 6 nodes, and 30 ms for 32.
+    fn gathering_ms(&self) -> u64 {
+        let peers = self.peers.len() as u64;
+        (peers * peers / 32).min(heartbeat_interval_ms(self.conf.token_ms) / 3)
     }
 
     /// Returns how long to wait before forming a membership without a peer that proposes a
@@ -353,8 +372,8 @@ impl Group {
         let Some(peer) = self.peers.get_mut(&from) else { return };
         let in_view = self.installed.as_ref().is_some_and(|i| i.view.members.contains_key(&from));
         match heard {
-            HeartbeatOutcome::Unchanged => {}
-            HeartbeatOutcome::Changed => self.has_changes = true,
+            HeartbeatOutcome::Unchanged => self.fall_in_step(now),
+            HeartbeatOutcome::Changed => self.has_news = true,
             HeartbeatOutcome::Leaving => {
                 self.has_changes = true;
                 peer.barred |= in_view;
@@ -362,7 +381,8 @@ impl Group {
                 self.downscale(from);
             }
             HeartbeatOutcome::NewIncarnation(before) => {
-                self.has_changes = true;
+                self.has_news = true;
+                self.has_changes |= in_view;
                 let same_boot = before.as_ref().is_some_and(|before| before.boot == boot);
                 let left = before.as_ref().is_some_and(|before| before.last.leaving);
                 if before.is_some() && !same_boot && !left {
@@ -379,6 +399,14 @@ impl Group {
                     out.push(Effect::Peer { node: from, change });
                 }
             }
+        }
+    }
+
+    /// Sends the next heartbeat now if half of its interval has passed. Soon all nodes send at the
+    /// same time, and each of them sleeps from one round to the next.
+    fn fall_in_step(&mut self, now: Monotonic) {
+        if self.next_beat.since(now) <= heartbeat_interval_ms(self.conf.token_ms) / 2 {
+            self.next_beat = self.next_beat.min(now);
         }
     }
 

@@ -124,6 +124,12 @@ pub(super) struct Start {
     pub(super) ready: Sender<()>,
 }
 
+/// The sources other than the links that have something to read.
+struct Readiness {
+    commands: bool,
+    neighbors: bool,
+}
+
 struct Thread<Tell> {
     identity: Identity,
     host_name: NodeName,
@@ -219,20 +225,23 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             // Compute the deadline from the time of the last event, not from the current time. If
             // the thread was paused since that event, `late_ms` then includes the pause.
             let due = self.group.wake_at(self.seen_at);
-            self.wait(self.device_lease.map_or(due, |(_, end)| due.min(end)), woken);
+            let ready = self.wait(self.device_lease.map_or(due, |(_, end)| due.min(end)), woken);
             self.seen_at = self.now();
             let late_ms = self.seen_at.since(due);
             // Report how late this thread woke before handling any other event. Otherwise the state
             // machine would declare its peers lost after a local pause.
             self.handle_event(Event::Tick { late_ms });
-            self.refresh_neighbors();
+            if ready.neighbors {
+                self.refresh_neighbors();
+            }
             self.watch_controller();
             self.receive_packets();
             let mut drained = [0; 64];
-            while woken.read(&mut drained).is_ok_and(|count| count > 0) {}
+            while ready.commands && woken.read(&mut drained).is_ok_and(|count| count > 0) {}
             self.process_commands(inbox);
             self.expire_device_lease();
             self.reopen();
+            self.publish(self.seen_at);
         }
     }
 
@@ -241,16 +250,18 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
     }
 
     /// Sleeps until a packet or command arrives, or until `due`.
-    fn wait(&self, due: Monotonic, woken: &UnixStream) {
+    fn wait(&self, due: Monotonic, woken: &UnixStream) -> Readiness {
         let elapsed = self.shared.elapsed();
         let left = Duration::from_millis(due.0).saturating_sub(elapsed);
         let sockets = self.links.values().filter_map(|link| link.socket.as_ref());
         let kernel = self.neighbors.as_ref().map(Neighbors::fd);
-        let fds = sockets.map(AsFd::as_fd).chain(kernel).chain([woken.as_fd()]);
+        let fds = [woken.as_fd()].into_iter().chain(kernel).chain(sockets.map(AsFd::as_fd));
         let mut fds: Vec<PollFd<'_>> =
             fds.map(|fd: BorrowedFd<'_>| PollFd::new(fd, PollFlags::POLLIN)).collect();
         // A signal or a bad descriptor ends the sleep early, which does no harm.
         ppoll(&mut fds, Some(TimeSpec::from_duration(left)), None).ok();
+        let is_ready = |index: usize| fds.get(index).is_some_and(|fd| fd.any() != Some(false));
+        Readiness { commands: is_ready(0), neighbors: kernel.is_some() && is_ready(1) }
     }
 
     fn handle_event(&mut self, event: Event) {
@@ -272,10 +283,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         if let Some(event) = event {
             self.group.handle(now, event, &mut self.effects);
         }
-        // A node without peers sends nothing, but its warnings expire all the same.
-        let mut changed = is_tick;
         for effect in std::mem::take(&mut self.effects) {
-            changed = true;
             let notice = match effect {
                 Effect::Send { link, to, heartbeat } => {
                     self.send(link, &to, &heartbeat);
@@ -308,9 +316,6 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             // Publish first, so that the receiver of the notice sees an up-to-date status.
             self.publish(now);
             (self.notify)(notice);
-        }
-        if changed {
-            self.publish(now);
         }
     }
 

@@ -33,8 +33,7 @@ impl Group {
     /// Collects the candidates for the next view, with their votes, views and connectivity.
     fn candidates(&self, now: Monotonic) -> Candidates {
         let arbitrators = self.conf.nodes.iter().filter(|(_, node)| node.arbitrator);
-        let arbitrators = arbitrators.map(|(id, _)| *id).collect();
-        let mut all = Candidates { arbitrators, ..Candidates::default() };
+        let mut all = Candidates::new(arbitrators.map(|(id, _)| *id).collect());
         let me = self.me.node;
         all.votes.insert(me, self.own_votes());
         if let Some(installed) = &self.installed {
@@ -71,15 +70,15 @@ impl Group {
                 // Count a one-sided loss of contact only between nodes of the same membership.
                 // Otherwise this node could rank the candidate memberships differently from its
                 // peers, and they would never agree.
-                let are_together = in_view(node)
-                    && in_view(other)
-                    && self.view_of(contact) == self.view_of(theirs);
+                let are_together = || {
+                    in_view(node) && in_view(other) && self.view_of(contact) == self.view_of(theirs)
+                };
                 match (reports_contact(contact, *other), reports_contact(theirs, *node)) {
                     (true, true) => all.connect(*node, *other),
-                    (true, false) if are_together => {
+                    (true, false) if are_together() => {
                         all.doubted.insert(in_doubt(*node, *other));
                     }
-                    (false, true) if are_together => {
+                    (false, true) if are_together() => {
                         all.doubted.insert(in_doubt(*other, *node));
                     }
                     (false, false) | (true, false) | (false, true) => {}
@@ -126,7 +125,7 @@ impl Group {
                 report.mutual
                     && !report.overdue
                     && report.node != me
-                    && !all.pairs.contains(&(me, report.node))
+                    && !all.are_connected(me, report.node)
             };
             let knows_more = |contact: &Contact| {
                 is_recent(contact.usable_since()) && contact.last.contacts.iter().any(is_unheard)
@@ -137,15 +136,11 @@ impl Group {
         let view = &installed.view;
         let is_view_new =
             is_recent(installed.at) && Safeguard::StableViewBeforeFencing.is_enabled();
-        let stays = |member: &&NodeId| all.pairs.contains(&(self.me.node, **member));
+        let stays = |member: &&NodeId| all.are_connected(self.me.node, **member);
         let is_unready = |node: NodeId, contact: &Contact| {
             !view.members.contains_key(&node)
                 && (is_view_new || is_recent(contact.usable_since()))
-                && view
-                    .members
-                    .keys()
-                    .filter(stays)
-                    .any(|member| !all.pairs.contains(&(node, *member)))
+                && view.members.keys().filter(stays).any(|member| !all.are_connected(node, *member))
         };
         self.contacts()
             .filter(|(node, contact)| is_unready(*node, contact))

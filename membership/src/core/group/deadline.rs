@@ -69,7 +69,7 @@ impl Group {
     /// this node cannot share a view with.
     pub(super) fn must_withdraw(&self, now: Monotonic, all: &Candidates) -> bool {
         let me = self.me.node;
-        let reaches = |node: NodeId| node == me || all.pairs.contains(&(me, node));
+        let reaches = |node: NodeId| node == me || all.are_connected(me, node);
         self.withdraws_at().is_some_and(|at| now >= at)
             && self.view().is_none_or(|view| view.members.len() > 1)
             && self.contacts().filter(|(node, _)| reaches(*node)).any(|(_, contact)| {

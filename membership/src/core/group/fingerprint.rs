@@ -17,7 +17,7 @@ impl Group {
         self.build_heartbeat(now).fingerprint(hasher);
         (self.highest, self.has_unsent_changes, self.stuck, self.left, &self.newer).hash(hasher);
         (self.next_beat.since(now), self.search_ends().since(now)).hash(hasher);
-        self.listens_until.since(now).hash(hasher);
+        (self.listens_until.since(now), self.has_news, self.gathers_until.since(now)).hash(hasher);
         self.token_limit.fingerprint(now, hasher);
         self.budget.available(now).hash(hasher);
         self.installed.as_ref().map(|installed| age(installed.at)).hash(hasher);

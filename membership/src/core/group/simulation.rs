@@ -425,6 +425,16 @@ fn views_agree_and_converge_after_random_faults() {
     }
 }
 
+/// From seven nodes on, each node gathers news before it reacts.
+#[test]
+fn views_of_larger_clusters_agree_and_converge_after_random_faults() {
+    let runs: u64 =
+        std::env::var("GROUP_SEEDS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(2);
+    for seed in 0..runs {
+        random_run(seed, 12 - u32::try_from(seed % 6).unwrap());
+    }
+}
+
 /// Restarts node daemons within the token timeout on a lossy network, and checks that the
 /// membership never changes.
 #[test]

@@ -732,6 +732,37 @@ fn a_quiet_group_sends_ten_heartbeats_a_second_and_no_more() {
     assert!((99..=101).contains(&sent), "{sent}");
 }
 
+/// Starts the nodes one after another, and returns the number of heartbeats that each sends on average
+/// until a second after the last start.
+fn start_in_turn(net: &mut Net, pause_ms: u64) -> u64 {
+    let ids: Vec<u32> = net.conf.nodes.keys().map(|id| id.0).collect();
+    for id in &ids {
+        net.start(*id, false);
+        net.run(pause_ms);
+    }
+    net.run(1_000);
+    assert!(ids.iter().all(|id| net.view(*id) == ids));
+    net.hosts.values().map(|host| host.group.sequence).sum::<u64>() / ids.len() as u64
+}
+
+#[test]
+fn all_nodes_come_to_send_their_heartbeats_at_the_same_time() {
+    for pause_ms in [20, 33, 50, 77] {
+        let mut net = Net::new(5, 1, VoteRules::default(), pause_ms);
+        start_in_turn(&mut net, pause_ms);
+        let phases = net.hosts.values().map(|host| host.group.next_beat.0 % 100);
+        let phases: Vec<u64> = phases.collect();
+        let is_near = |phase: &u64| !(3..98).contains(&phase.abs_diff(phases[0]));
+        assert!(phases.iter().all(is_near), "{phases:?}");
+    }
+}
+
+#[test]
+fn a_node_of_a_large_cluster_sends_few_heartbeats_while_it_forms() {
+    let sent = start_in_turn(&mut Net::new(32, 1, VoteRules::default(), 1), 10);
+    assert!(sent <= 30, "{sent}");
+}
+
 #[test]
 fn newcomers_that_do_not_hear_a_member_yet_do_not_push_it_out() {
     let mut net = formed(Net::new(5, 1, VoteRules::default(), 1));
