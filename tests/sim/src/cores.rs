@@ -37,6 +37,9 @@ const IDLE_TICK_MS: u64 = 75;
 
 const BUSY_MS: u64 = 300;
 
+/// The time without work after which a daemon at rest leaves out ticks.
+const REST_AFTER_MS: u64 = 1_000;
+
 /// The maximum duration of a background job on the CIB.
 const LONG_WORK_MS: u64 = 400;
 
@@ -112,6 +115,7 @@ impl World {
             known_members: Default::default(),
             proposed: Vec::new(),
             worked_at: now,
+            ticked_at: now,
             job_ends_at: 0,
             stood_in_until: 0,
             facts_due: now + FACTS_INTERVAL_MS,
@@ -198,6 +202,12 @@ impl World {
             return;
         }
         let pause = if now < daemon.worked_at + BUSY_MS { BUSY_TICK_MS } else { IDLE_TICK_MS };
+        let rest_ms = daemon.core.rest_interval_ms(Monotonic(now - daemon.began));
+        let rests = now >= daemon.worked_at + REST_AFTER_MS
+            && rest_ms.is_some_and(|ms| now + pause <= daemon.ticked_at + ms);
+        if !rests {
+            daemon.ticked_at = now;
+        }
         let view = daemon.core.view();
         if !view.members.is_empty() {
             let (quorate, members) = (view.quorate, view.members.len());
@@ -206,8 +216,10 @@ impl World {
             host.had_quorum = quorate.then_some((host.boot, now));
         }
         self.after(pause + late, SimEvent::DaemonTick { node, life });
-        self.input(node, life, Input::Tick);
-        self.report_facts(node, life);
+        if !rests {
+            self.input(node, life, Input::Tick);
+            self.report_facts(node, life);
+        }
         if self.setting.has_sbd(node) || self.setting.guards_remotes {
             self.send_sbd_report(node, life);
         }
@@ -258,10 +270,7 @@ impl World {
             self.observe_view(node, life, view);
         }
         let Some(core) = self.daemon_of(node, life) else { return };
-        let is_routine =
-            matches!(input, Input::Tick | Input::HostFacts(_) | Input::ExecutorResponded)
-                || matches!(&input, Input::Peer { message, .. } if message.is_routine());
-        if !is_routine {
+        if !input.is_routine() {
             core.worked_at = now;
         }
         let clocks = crmd::core::Now { monotonic: Monotonic(now - core.began), wall };

@@ -196,6 +196,7 @@ pub(crate) struct DaemonInstance {
     pub(crate) proposed: Vec<NodeId>,
     /// The time of the last input or output, other than a tick, a ping or a raft message.
     pub(crate) worked_at: u64,
+    pub(crate) ticked_at: u64,
     /// The time at which the last background job ends. Committed entries wait for it.
     pub(crate) job_ends_at: u64,
     /// The number of the last event in which the daemon stopped standing in for the DC.

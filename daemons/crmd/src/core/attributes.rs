@@ -158,6 +158,11 @@ impl Attributes {
         if slot.due.is_some() { slot.reported.as_deref() } else { slot.latest.value.as_deref() }
     }
 
+    /// Returns `true` if a change waits for the end of its dampening.
+    pub fn is_dampening(&self) -> bool {
+        self.slots.values().any(|slot| slot.due.is_some())
+    }
+
     /// Returns all existing attributes, ordered by node and name.
     pub fn all(&self) -> impl Iterator<Item = &AttributeChange> {
         self.slots.values().map(|slot| &slot.latest).filter(|latest| latest.value.is_some())

@@ -62,6 +62,7 @@ mod procedures;
 mod remote_adapter;
 mod remote_io;
 mod remotes;
+mod rest;
 mod roster;
 pub mod sbd_report;
 mod size;

@@ -562,9 +562,7 @@ impl Cluster {
         let incarnation = self.host(id).incarnation;
         let mut own = Vec::new();
         for output in outputs {
-            let is_routine = matches!(output, Output::PingExecutor)
-                || matches!(&output, Output::Send { message, .. } if message.is_routine());
-            if !is_routine {
+            if !output.is_routine() {
                 self.last_work = self.now;
             }
             match output {

@@ -1,11 +1,13 @@
 //! The event loop, which feeds inputs to the daemon's state machine one at a time and dispatches
 //! its outputs.
 
+use std::pin::Pin;
 use std::time::Duration;
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
+use tokio::time::Sleep;
 
 use model::journal::JournalEvent;
 
@@ -36,7 +38,7 @@ use super::reload::{ReloadOrigin, Reread, Rereads};
 use super::remote_links::RemoteLinks;
 use super::sbd_report::SbdClient;
 use super::storage::Storage;
-use super::ticks::Ticks;
+use super::ticks::{Rest, Ticks};
 use super::tools::ToolInput;
 
 /// The number of inputs taken from one source before the other sources are polled.
@@ -95,18 +97,22 @@ impl Daemon {
         Self { core, io, clock, ticks, driver, jobs, next_host_check, leaving: None }
     }
 
-    /// Runs the event loop until this node has left or the daemon must exit.
-    pub(super) async fn run(mut self, first: Vec<Output>) -> std::io::Result<End> {
+    /// Runs the event loop until this node has left or the daemon must exit. `tick` is its timer.
+    pub(super) async fn run(
+        mut self,
+        first: Vec<Output>,
+        mut tick: Pin<&mut Sleep>,
+    ) -> std::io::Result<End> {
         let mut terminate = signal(SignalKind::terminate())?;
         let mut interrupt = signal(SignalKind::interrupt())?;
-        let mut tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
+
         let mut is_restart_prepared = false;
         self.carry_out(first);
         let in_order = loop {
             if let Some(in_order) = self.leaving {
                 break in_order;
             }
-            let due = self.clock.instant(self.ticks.due(self.core.settings().token_ms)).into();
+            let due = self.clock.instant(self.next_tick()).into();
             if tick.deadline() != due {
                 tick.as_mut().reset(due);
             }
@@ -165,6 +171,15 @@ impl Daemon {
         Ok(End::Left { in_order })
     }
 
+    /// Returns the time of the next tick, relative to the daemon's start.
+    fn next_tick(&self) -> Duration {
+        self.ticks.due(self.core.settings().token_ms, || {
+            let interval_ms = self.core.rest_interval_ms(self.clock.now().monotonic)?;
+            let interval = Duration::from_millis(interval_ms).min(self.io.sbd.longest_pause());
+            Some(Rest { interval, is_leader: self.core.consensus().leadership().is_leader })
+        })
+    }
+
     fn tick(&mut self) {
         self.ticks.ticked(self.clock.elapsed());
         self.step(Input::Tick);
@@ -192,6 +207,9 @@ impl Daemon {
                 for _ in 0..INPUT_BATCH_MAX {
                     let Some(input) = self.io.network.try_next_peer_input() else { break };
                     self.handle_peer_input(input);
+                }
+                if self.next_tick() <= self.clock.elapsed() {
+                    self.tick();
                 }
             }
         }

@@ -56,6 +56,11 @@ impl SbdClient {
         self.reporter.is_due(now)
     }
 
+    /// Returns the time that may pass between two reports. It is unlimited on a host without sbd.
+    pub(super) fn longest_pause(&self) -> Duration {
+        self.announced.map_or(Duration::MAX, |_| self.reporter.pause())
+    }
+
     /// Reports this node's cluster state to sbd. `silence` is the time since the members' last
     /// heartbeats. Returns [`SbdReporter::may_grant`].
     pub(super) fn report(

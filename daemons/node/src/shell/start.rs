@@ -12,7 +12,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use nix::fcntl::{Flock, FlockArg};
-use tokio::runtime::Handle;
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{mpsc, oneshot};
 
 use cib::Element;
@@ -87,6 +87,30 @@ const NAMES: [&str; 6] = [
     "corosync",
 ];
 
+/// The daemon's tokio runtimes.
+struct Runtimes {
+    /// Runs only the event loop and its timer, so that a tick wakes no other thread.
+    event_loop: Runtime,
+    /// Runs the connections and all other tasks. With a second worker, each message would wake both.
+    tasks: Runtime,
+    /// Serves the tools. Parsing or writing a large CIB delays the timers and I/O of the runtime that
+    /// does it, and this must not affect the event loop or peer connections.
+    large: Runtime,
+}
+
+impl Runtimes {
+    fn new() -> io::Result<Self> {
+        let threads = |name: &str, count| {
+            Builder::new_multi_thread().worker_threads(count).thread_name(name).enable_all().build()
+        };
+        Ok(Self {
+            event_loop: Builder::new_current_thread().enable_time().build()?,
+            tasks: threads("node", 1)?,
+            large: threads("documents", 2)?,
+        })
+    }
+}
+
 /// Runs the node daemon: `systole node`.
 pub fn main() -> ExitCode {
     // Monitoring tools look for a process named `corosync`.
@@ -106,17 +130,14 @@ pub fn main() -> ExitCode {
         report_refusal(&error.to_string());
         return ExitCode::from(NO_RESTART);
     }
-    let threads = |name: &str| {
-        let mut threads = tokio::runtime::Builder::new_multi_thread();
-        threads.worker_threads(2).thread_name(name).enable_all().build()
+    exec::tls::install_provider();
+    let Runtimes { event_loop, tasks, large } = match Runtimes::new() {
+        Ok(runtimes) => runtimes,
+        Err(error) => return refuse(&format!("failed to start: {error}")),
     };
-    // Use a separate runtime for large CIBs. Parsing or writing a large CIB delays the timers and
-    // I/O of the runtime that does it, and this must not affect the event loop or peer connections.
-    let (runtime, large) = match (threads("node"), threads("documents")) {
-        (Ok(runtime), Ok(large)) => (runtime, large),
-        (Err(error), _) | (_, Err(error)) => return refuse(&format!("failed to start: {error}")),
-    };
-    let ended = runtime.block_on(async {
+    let ended = event_loop.block_on(async {
+        let tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
+        let _of_tasks = tasks.enter();
         let started = start(&paths, host.start_state, large.handle()).await;
         let started = started.inspect_err(|error| record_start_failure(&paths, error))?;
         StartFailure::clear(&paths);
@@ -127,7 +148,7 @@ pub fn main() -> ExitCode {
             let name = marker::PROGRAM;
             tracing::warn!("cannot start {name}, which monitoring tools look for: {error}");
         });
-        let ended = daemon.run(first).await.map_err(|e| fatal(format!("failed to run: {e}")));
+        let ended = daemon.run(first, tick).await.map_err(|e| fatal(format!("failed to run: {e}")));
         // Wait for the file writer thread to finish. Before a restart, the thread is already idle.
         if !matches!(ended, Ok(End::StartAgain)) && file_writer.join().is_err() {
             tracing::error!("the thread that writes files has failed; cib.xml may be out of date");
@@ -141,7 +162,7 @@ pub fn main() -> ExitCode {
     match ended {
         Ok(End::StartAgain) => {
             // A background job or a name lookup must not delay the next daemon.
-            runtime.shutdown_background();
+            tasks.shutdown_background();
             large.shutdown_background();
             tracing::warn!(
                 "the disk has space again; the node daemon restarts to catch up with the configuration"

@@ -218,6 +218,11 @@ impl Fencer {
         open.filter(|record| !record.request.by_cluster).filter_map(|one| one.request.target.node)
     }
 
+    /// Returns `true` if any member is fencing or unfencing a node.
+    pub fn has_open_fencings(&self) -> bool {
+        self.context.in_progress().next().is_some()
+    }
+
     /// Returns `true` if this node coordinates any fencing.
     pub fn is_coordinating(&self) -> bool {
         !self.fencings.is_empty()

@@ -11,6 +11,9 @@ use crate::raft::event::Leadership;
 use crate::raft::lineage;
 use crate::raft::record::Ancestor;
 
+/// The silence of a leader or a follower that ends the rest of the log: two missed heartbeats.
+const REST_SILENCE_MS: u64 = 750;
+
 impl Consensus {
     /// Returns the leadership state that was last reported to the caller.
     pub fn leadership(&self) -> Leadership {
@@ -138,6 +141,32 @@ impl Consensus {
     /// it may have been replaced.
     pub fn is_late(&self, now: Monotonic) -> bool {
         self.leadership.is_leader && now.since(self.tick_seen) > self.config.token_ms / 2
+    }
+
+    /// Returns `true` if the log has nothing to do but to exchange heartbeats, and these arrive.
+    ///
+    /// Its ticks may then be further apart than [`CATCH_UP_TICKS`](super::CATCH_UP_TICKS) allows for.
+    /// That slows raft's clock, and with it the leader's heartbeats.
+    pub fn is_at_rest(&self, now: Monotonic) -> bool {
+        let Some(raft) = self.phase.raw().map(|raw| &raw.raft) else { return false };
+        let last = raft.raft_log.last_index();
+        let is_heard = |id: u64| {
+            let heard = node_id(id).and_then(|node| self.heard.get(&node));
+            heard.is_some_and(|at| now.since(*at) <= REST_SILENCE_MS)
+        };
+        let is_in_contact = if self.leadership.is_leader {
+            let mut followers = raft.prs().iter().filter(|(id, _)| **id != raft.id);
+            followers.all(|(id, progress)| progress.matched == last && is_heard(*id))
+        } else {
+            is_heard(raft.leader_id)
+        };
+        is_in_contact
+            && self.applied == last
+            && self.in_flight.is_empty()
+            && self.handovers.is_empty()
+            && self.confirmations.is_empty()
+            && self.campaign_at.is_none()
+            && !self.unconfirmed
     }
 
     /// Returns the index of the last applied entry.

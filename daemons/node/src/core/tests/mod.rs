@@ -12,6 +12,7 @@ mod liveness;
 mod procedures;
 mod remote_links;
 mod remote_visits;
+mod rest;
 mod returning;
 mod standstill;
 mod storage_access;
