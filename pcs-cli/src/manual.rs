@@ -55,6 +55,7 @@ pub fn page() -> String {
             escape_roff(about)
         ));
     }
+    page.push_str(".TP\n\\fB\\-\\-future\\fR\nFor \\fBresource create\\fR: accept the keyword \\fBgroup\\fR, and apply a \\fBmeta\\fR\nafter \\fBclone\\fR or \\fBpromotable\\fR to the clone.\n");
     for (area, about) in AREAS {
         let rows: Vec<_> = usage::commands().filter(|row| row.0 == area).collect();
         if rows.is_empty() {

@@ -331,7 +331,7 @@ const PRIMITIVE: &[Row] = &[
         "",
         "",
         false,
-        "The score for keeping the resource on its current node",
+        "The score for keeping the resource on its current node. It is 0 if it is not set, and 1 in a clone",
     ),
     (
         "requires",
