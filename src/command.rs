@@ -188,7 +188,7 @@ fn visible_grammar() -> clap::Command {
 fn warn_of_unoptimised_build() {
     if env!("SYSTOLE_PROFILE") != "release" && !lab::enter::is_inside() {
         note(
-            "This build is not optimised, so its times are not representative; 'cargo run \
+            "This build is not fully optimised, so its times are not representative; 'cargo run \
              --release' builds the shipped program.",
         );
     }

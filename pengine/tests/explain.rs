@@ -170,7 +170,9 @@ fn sums_are_the_scores_of_the_listing_in_every_case_of_the_corpus() {
             cases.display()
         );
         // The test harness does not capture direct writes to stderr, so the message is visible.
-        return writeln!(std::io::stderr(), "skipped: {} is missing", cases.display()).unwrap();
+        let test = std::thread::current().name().unwrap_or_default().to_owned();
+        let line = format!("skipped: {test}: the corpus scheduler/cases is missing\n");
+        return std::io::stderr().write_all(line.as_bytes()).unwrap();
     };
     let (mut read, mut wrong) = (0, std::collections::BTreeSet::new());
     for path in files.map(|file| file.unwrap().path()) {

@@ -103,7 +103,10 @@ fn in_shell(home: &TestDir, shell: &[&str], script: &str) -> Option<String> {
         .env("TERM", "dumb")
         .output();
     let Ok(done) = done else {
-        crate::skipping::skip(&format!("{} is not installed", shell[0]));
+        crate::skipping::skip(&format!(
+            "`{0}` is not installed; on Debian: apt-get install {0}",
+            shell[0]
+        ));
         return None;
     };
     let complaint = String::from_utf8_lossy(&done.stderr);

@@ -222,7 +222,7 @@ fn main() -> ExitCode {
 
 fn run() -> Result<ExitCode, String> {
     let mut arguments = Arguments::from_args();
-    let no_hosts = needs::first_missing(needs::HOSTS);
+    let no_hosts = needs::missing(needs::HOSTS);
     let (mut trials, mut runnable) = (Vec::new(), Vec::new());
     for scenario in selected_scenarios()? {
         let missing = no_hosts.clone().or_else(|| scenario.missing());
@@ -234,7 +234,8 @@ fn run() -> Result<ExitCode, String> {
         trials.push(trial);
     }
     trials.extend(checks_without_hosts());
-    let mut is_optimised = std::env::var_os("SYSTOLE_PROGRAM").is_some();
+    // Only the unoptimised profiles have debug assertions.
+    let mut is_optimised = std::env::var_os("SYSTOLE_PROGRAM").is_some() || !cfg!(debug_assertions);
     if !is_optimised && runnable.len() > UNOPTIMISED_SCENARIOS_MAX {
         world::show(&format!("building an optimised program for {} scenarios", runnable.len()));
         is_optimised = OPTIMISED.set(optimised::build()?).is_ok();

@@ -33,9 +33,10 @@ pub(crate) const HOSTS: &[Need] = &[
     Need::Program("ss", "iproute2"),
 ];
 
-/// Returns the first prerequisite that this machine lacks, and how to get it.
-pub(crate) fn first_missing(needs: &[Need]) -> Option<String> {
-    needs.iter().find_map(|need| {
+/// Returns the prerequisites that this machine lacks and how to get them, separated as
+/// `tests/summary.awk` expects.
+pub(crate) fn missing(needs: &[Need]) -> Option<String> {
+    let reasons = needs.iter().filter_map(|need| {
         let (name, package, is_there) = match *need {
             Need::Program(name, package) => {
                 (name, package, lab::enter::find_program(name).is_some())
@@ -45,5 +46,6 @@ pub(crate) fn first_missing(needs: &[Need]) -> Option<String> {
         };
         (!is_there)
             .then(|| format!("`{name}` is not installed; on Debian: apt-get install {package}"))
-    })
+    });
+    reasons.reduce(|all, reason| format!("{all} | {reason}"))
 }

@@ -36,8 +36,8 @@ impl Scenario {
         Self { runs_alone: true, ..self }
     }
 
-    /// Returns the first declared prerequisite that this machine lacks, and how to get it.
+    /// Returns the declared prerequisites that this machine lacks, and how to get them.
     pub(crate) fn missing(&self) -> Option<String> {
-        needs::first_missing(self.needs)
+        needs::missing(self.needs)
     }
 }

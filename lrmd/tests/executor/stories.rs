@@ -56,7 +56,7 @@ pub(crate) fn root() -> Option<&'static str> {
 
 fn resource_agents() -> Option<&'static str> {
     let there = Path::new("/usr/lib/ocf/resource.d/heartbeat/IPaddr2").exists();
-    (!there).then_some("package resource-agents is not installed")
+    (!there).then_some("`IPaddr2` is not installed; on Debian: apt-get install resource-agents")
 }
 
 fn resource_agents_as_root() -> Option<&'static str> {

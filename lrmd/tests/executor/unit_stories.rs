@@ -23,7 +23,7 @@ pub(crate) fn all() -> Vec<TestCase> {
 
 fn dbus() -> Option<&'static str> {
     let there = Path::new("/usr/bin/dbus-daemon").exists();
-    (!there).then_some("package dbus-daemon is not installed")
+    (!there).then_some("`dbus-daemon` is not installed; on Debian: apt-get install dbus-daemon")
 }
 
 /// Runs an action with a unique transition key, so that it is not treated as a duplicate.

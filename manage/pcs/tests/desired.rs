@@ -50,7 +50,9 @@ fn documents() -> Vec<(String, Element)> {
             );
             // Write the notice directly to stderr, which the test harness does not capture, so that
             // it is visible.
-            writeln!(std::io::stderr(), "skipped: the corpus {place} is missing").expect("stderr");
+            let test = std::thread::current().name().unwrap_or_default().to_owned();
+            let line = format!("skipped: {test}: the corpus {place} is missing\n");
+            std::io::stderr().write_all(line.as_bytes()).expect("stderr");
             continue;
         };
         for path in files.map(|file| file.unwrap().path()) {

@@ -27,7 +27,8 @@ impl Oracle {
         let mut oracle = Self { name, root, is_3_0_or_later: false };
         let words = oracle.words(Path::new("/"));
         let output = Command::new(&words[0]).args(&words[1..]).arg("--version").output();
-        let output = output.map_err(|error| format!("`{}`: {error}", oracle.name))?;
+        let remedy = "on Debian: apt-get install pacemaker-cli-utils";
+        let output = output.map_err(|error| format!("`{}`: {error}; {remedy}", oracle.name))?;
         let text = String::from_utf8_lossy(&output.stdout).into_owned();
         let version = text.strip_prefix("Pacemaker ").and_then(|rest| rest.split('.').next());
         let Some(major) = version.and_then(|major| major.parse::<u32>().ok()) else {

@@ -14,7 +14,11 @@ fn is_installed(program: &str, package: &str) -> bool {
     let is_there = Path::new(program).exists();
     if !is_there {
         assert!(std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{package} is not installed");
-        writeln!(std::io::stderr(), "skipped: {package} is not installed").unwrap();
+        let test = std::thread::current().name().unwrap_or_default().to_owned();
+        let line = format!(
+            "skipped: {test}: `{program}` is not installed; on Debian: apt-get install {package}\n"
+        );
+        std::io::stderr().write_all(line.as_bytes()).unwrap();
     }
     is_there
 }

@@ -6,6 +6,11 @@ use super::*;
 fn is_skipped() -> bool {
     let missing = check_tools().err();
     assert!(missing.is_none() || std::env::var_os("SYSTOLE_NO_SKIPS").is_none(), "{missing:?}");
+    if missing.is_some() {
+        let test = std::thread::current().name().unwrap_or_default().to_owned();
+        let reason = "NSS's tools are missing; on Debian: apt-get install libnss3-tools";
+        io::stderr().write_all(format!("skipped: {test}: {reason}\n").as_bytes()).unwrap();
+    }
     missing.is_some()
 }
 
