@@ -5,7 +5,7 @@
 //! and packing shrinks them to a twentieth. If the unwinder is available as an archive, it is
 //! linked statically, which saves loading one shared library.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 fn main() {
@@ -23,36 +23,25 @@ fn main() {
     }
 }
 
-/// Returns the version with the commit's time and hash, so that apt and dnf sort later commits
-/// higher.
-///
-/// A source archive has no commit, so its build must set `SYSTOLE_VERSION`.
+/// Returns the output of `packaging/version`, and makes cargo watch its inputs.
 fn version() -> String {
     println!("cargo:rerun-if-env-changed=SYSTOLE_VERSION");
-    let release = env!("CARGO_PKG_VERSION");
-    std::env::var("SYSTOLE_VERSION").unwrap_or_else(|_| match commit() {
-        Some(commit) => format!("{release}+git{commit}"),
-        None => release.to_owned(),
-    })
-}
-
-fn commit() -> Option<String> {
-    // Require `.git` in this directory. Otherwise git could find an unrelated repository in a
-    // parent directory.
-    std::fs::symlink_metadata(".git").ok()?;
-    let branch = git(&["symbolic-ref", "--quiet", "HEAD"]);
-    for name in ["HEAD", "logs/HEAD"].into_iter().chain(branch.as_deref()) {
-        let file = git(&["rev-parse", "--git-path", name])?;
-        if PathBuf::from(&file).exists() {
-            println!("cargo:rerun-if-changed={file}");
+    println!("cargo:rerun-if-changed=packaging/version");
+    // Without `.git` in this directory, git could find an unrelated repository in a parent directory.
+    if Path::new(".git").exists() {
+        let branch = output_of("git", &["symbolic-ref", "--quiet", "HEAD"]);
+        for name in ["HEAD", "logs/HEAD", "refs/tags"].into_iter().chain(branch.as_deref()) {
+            let file = output_of("git", &["rev-parse", "--git-path", name]);
+            if let Some(file) = file.filter(|file| Path::new(file).exists()) {
+                println!("cargo:rerun-if-changed={file}");
+            }
         }
     }
-    let format = ["--format=%cd.%h", "--date=format-local:%Y%m%d%H%M%S", "--abbrev=8"];
-    git(&[&["log", "-1", "--no-show-signature"][..], &format].concat())
+    output_of("sh", &["packaging/version"]).expect("packaging/version prints the version")
 }
 
-fn git(arguments: &[&str]) -> Option<String> {
-    let output = Command::new("git").args(arguments).env("TZ", "UTC").output().ok()?;
+fn output_of(program: &str, arguments: &[&str]) -> Option<String> {
+    let output = Command::new(program).args(arguments).output().ok()?;
     let text = String::from_utf8(output.stdout).ok().filter(|_| output.status.success())?;
     Some(text.trim().to_owned())
 }

@@ -1,4 +1,4 @@
-# `packaging/rpm` sets the version, and makes the source archive of a commit. That of a source RPM has the crates too.
+# `packaging/rpm` sets the version, and gets the source archive from `packaging/source`.
 %global debug_package %{nil}
 %global _build_id_links none
 # packaging/tree has compressed the manual pages.
@@ -7,7 +7,7 @@
 %global library_suffix %{lua: if rpm.expand("%{?__isa_bits}") ~= "32" then print("()(64bit)") end}
 
 Name:           systole
-Version:        0.2.0
+Version:        @VERSION@
 Release:        1%{?dist}
 Summary:        Cluster manager that runs services on exactly one of your machines
 License:        MIT OR Apache-2.0
@@ -60,11 +60,12 @@ their configuration files, commands and resource agents as they are.
 %if %{undefined program}
 # Fedora's default flags would replace the profile that is tested.
 unset RUSTFLAGS
-SYSTOLE_VERSION=%{version} cargo build --release --locked --target-dir target --bin systole
+cargo build --release --locked --target-dir target --bin systole
 %endif
 
 %install
 ZSH_COMPLETIONS=zsh/site-functions packaging/tree %{?program}%{!?program:target/release/systole} %{buildroot} .%{units} etc/sysconfig
+packaging/book %{buildroot}/usr/share/doc/systole/html
 mkdir -p %{buildroot}/etc/pam.d
 %if 0%{?rhel}%{?fedora}
 printf 'auth include system-auth\naccount include system-auth\n' >%{buildroot}/etc/pam.d/pcsd
@@ -89,6 +90,10 @@ done
 [ "$1" = 1 ] || touch /run/systole-upgrade
 
 %posttrans
+# A package that was built on another distribution names PAM files that RHEL and Fedora lack.
+if [ ! -e /etc/pam.d/common-auth ] && [ -e /etc/pam.d/system-auth ] && grep -qs ' common-auth$' /etc/pam.d/pcsd; then
+    sed -i -E 's/ common-(auth|account)$/ system-auth/' /etc/pam.d/pcsd
+fi
 # The removal of the package sbd renames its settings.
 [ -e /etc/sysconfig/sbd ] || [ ! -e /etc/sysconfig/sbd.rpmsave ] || cp -p /etc/sysconfig/sbd.rpmsave /etc/sysconfig/sbd
 [ ! -e /run/systole-sbd-enabled ] || systemctl enable --no-reload --quiet sbd.service || :
