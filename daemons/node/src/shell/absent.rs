@@ -19,6 +19,10 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(5);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// The time after the daemon's start in which only urgent checks are made. Nodes that start together
+/// would otherwise all check each other.
+const FIRST_CHECK: Duration = Duration::from_secs(3);
+
 /// A node that is not a member.
 #[derive(Debug)]
 pub(super) struct AbsentNode {
@@ -123,7 +127,8 @@ impl PcsdProbes {
                 inputs.extend(conclusion.or(report.in_service.then_some(Input::InService(id))));
                 probe.report = Some(report);
             }
-            let is_due = node.is_doubted || node.has_precedence || now >= probe.due;
+            let is_due =
+                node.is_doubted || node.has_precedence || now >= probe.due.max(FIRST_CHECK);
             if probe.running.is_empty() && is_due {
                 probe.due = now + CHECK_INTERVAL;
                 probe.running.spawn(check(self.known_hosts.clone(), self.cluster.clone(), node));

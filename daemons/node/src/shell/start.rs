@@ -130,7 +130,7 @@ pub fn main() -> ExitCode {
         report_refusal(&error.to_string());
         return ExitCode::from(NO_RESTART);
     }
-    exec::tls::install_provider();
+    super::trust::install_provider();
     let Runtimes { event_loop, tasks, large } = match Runtimes::new() {
         Ok(runtimes) => runtimes,
         Err(error) => return refuse(&format!("failed to start: {error}")),

@@ -14,10 +14,11 @@ use std::sync::Arc;
 use membership::key_change::Keys;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair, KeyUsagePurpose};
 use ring::hkdf;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
-use rustls::{RootCertStore, ServerConfig};
+use rustls::{NamedGroup, RootCertStore, ServerConfig};
 use tokio_rustls::TlsAcceptor;
 use tonic::transport::{Certificate, ClientTlsConfig, Identity};
 
@@ -76,7 +77,7 @@ impl Trust {
         let key = KeyPair::generate_for(&rcgen::PKCS_ED25519)?;
         let certificate =
             CertificateParams::new(vec![peer_name(cluster, me)])?.signed_by(&key, &issuer)?;
-        let provider = exec::tls::provider();
+        let provider = Arc::new(provider());
         let clients =
             WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider))
                 .build()?;
@@ -115,6 +116,20 @@ impl Trust {
             .identity(Identity::from_pem(&self.certificate_pem, &self.key_pem))
             .domain_name(peer_name(&self.cluster, peer))
     }
+}
+
+/// Returns the algorithms for connections between nodes. The key exchange is X25519, which every
+/// version has. rustls would prefer P-384, which takes `ring` many times as long.
+fn provider() -> CryptoProvider {
+    let mut provider = Arc::unwrap_or_clone(exec::tls::provider());
+    provider.kx_groups.retain(|group| group.name() == NamedGroup::X25519);
+    provider
+}
+
+/// Makes the clients of [`Trust::client`] use these algorithms. tonic takes those of the process.
+pub(crate) fn install_provider() {
+    // It fails only if this has been done before.
+    let _installed = provider().install_default();
 }
 
 /// Returns the DNS name in a node's certificate. The cluster name is hashed because it may contain
