@@ -11,34 +11,20 @@ from xml.sax.saxutils import quoteattr
 
 from hosts import NODES, Host, Hosts, Output, until
 from records import Event, Record
+from stacks import STACKS
 from words import Parts, Values, flatten, pairs
 
-PASSWORD = "laboratory"
 PROPERTIES = {"stonith_enabled": "true", "load_threshold": "0%", "node_action_limit": 30, "dc_deadtime": "5s"}
 FENCE = (
     '<primitive id="fence" class="stonith" type="fence_lab"><instance_attributes id="fence-i">'
     '<nvpair id="fence-l" name="pcmk_host_list" value="n1 n2 n3"/></instance_attributes></primitive>'
 )
-COROSYNC = """totem {
-version: 2
-cluster_name: chaos
-transport: knet
-token: 5000
-}
-quorum {
-provider: corosync_votequorum
-}
-logging {
-to_syslog: no
-}
-nodelist {
-%s}
-"""
 
 
 class Cluster:
     def __init__(self, program: Path, directory: Path, side: str) -> None:
-        self.hosts = Hosts(program, directory, Path("/usr/sbin") if side == "pacemaker" else None, self.lose_services)
+        self.stack = STACKS[side]
+        self.hosts = Hosts(program, directory, self.stack.tools, self.lose_services)
         self.side, self.shared = side, self.hosts.shared
         self.real = {node: node for node in NODES}  # a scenario's name of a node -> the host's name
         self.stopped: set[str] = set()
@@ -51,35 +37,14 @@ class Cluster:
         self.form()
 
     def form(self) -> None:
-        hosts = list(self.hosts.by_name.values())
-        nodes = "".join(f"node {{\nring0_addr: {h.address}\nname: {h.name}\nnodeid: {h.number}\n}}\n" for h in hosts)
-        for host in hosts:
-            self.boot(host)
-            if self.side == "systole":
-                host.must("pcs pcsd passwd", stdin=f"{PASSWORD}\n" * 2)
-            else:
-                host.write("/etc/corosync/corosync.conf", COROSYNC % nodes)
-        if self.side == "systole":
-            hosts[0].must(f"pcs host auth n1 n2 n3 -u hacluster -p {PASSWORD}", "pcs cluster setup chaos n1 n2 n3 totem token=5000")
+        self.stack.set_up(list(self.hosts.by_name.values()), {"token": 5000})
         for node in NODES:
             self.start_node(node)
         self.await_members()
 
-    def boot(self, host: Host) -> None:
-        host.boot()
-        if self.side == "systole":
-            host.must("setsid pcsd >/dev/null 2>&1 &", "until ss -Hltn sport = :2224 | grep -q LISTEN; do sleep 0.1; done")
-
     def start_node(self, node: str) -> None:
         self.stopped.discard(node)
-        if self.side == "systole":
-            self.host(node).must("pcs cluster start")
-        else:
-            self.host(node).must(
-                "cd /var/lib/pacemaker; mkdir -p cib pengine cores blackbox /run/crm; chown -R hacluster:haclient . /var/log/pacemaker /run/crm",
-                "corosync-cfgtool -s || corosync >/dev/null 2>&1",
-                "setsid pacemakerd >/dev/null 2>&1 &",
-            )
+        self.stack.start(self.host(node))
 
     def await_members(self) -> None:
         if not until(120, lambda: self.ask("cibadmin -Q -o status").text.count(' join="member"') == 3 - len(self.stopped), 1):
@@ -242,7 +207,7 @@ class Cluster:
         self.mark("start the nodes")
         for node in NODES:
             if not self.host(node).init:
-                self.boot(self.host(node))
+                self.stack.boot(self.host(node))
                 self.start_node(node)
             elif node in self.stopped:
                 self.await_stop(node)

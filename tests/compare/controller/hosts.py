@@ -15,6 +15,13 @@ from pathlib import Path
 NODES = ["n1", "n2", "n3"]
 NAMESPACES = ["--net", "--mount", "--pid", "--uts", "--ipc"]
 UNSHARE = ["unshare", *NAMESPACES, "--fork", "--kill-child"]
+# Runs a command in namespaces of its own. The shell is the first process, and collects the orphans.
+ISOLATED = [*UNSHARE, "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh"]
+
+
+def is_isolated() -> bool:
+    """Returns True if `ISOLATED` has started this process."""
+    return os.getppid() == 1 and os.getpid() <= 9
 
 
 def until(seconds: float, test: Callable[[], object], pause: float = 0.1) -> bool:

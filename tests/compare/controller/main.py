@@ -18,7 +18,7 @@ from pathlib import Path
 import scenarios  # noqa: F401 (registers them)
 from cluster import SCENARIOS
 from deliberate import accepted
-from hosts import UNSHARE
+from hosts import ISOLATED
 from records import differences, story, violations
 
 SIDES = ["pacemaker", "systole"]
@@ -44,8 +44,7 @@ SCENARIOS_PER_CLUSTER = 15
 def record_batch(options: argparse.Namespace, side: str, names: list[str]) -> None:
     with tempfile.TemporaryDirectory(prefix="systole-compare-") as scratch:
         script = [sys.executable, "-B", Path(__file__).with_name("recording.py"), options.program, scratch, options.results, side, *names]
-        # The shell is the first process, and collects the orphans.
-        subprocess.run([*UNSHARE, "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh", *script], check=False)
+        subprocess.run([*ISOLATED, *script], check=False)
     print(f"{side}: played {names[0]} to {names[-1]}", file=sys.stderr)
 
 

@@ -2,16 +2,16 @@
 
 import functools
 import json
-import os
 import sys
 from pathlib import Path
 
 from cluster import SCENARIOS, Cluster
+from hosts import is_isolated
 from scenarios import seeded
 
 
 def main() -> None:
-    if os.getppid() != 1 or os.getpid() > 9:
+    if not is_isolated():
         sys.exit("this program changes mounts and networks; start it through `run`")
     program, scratch, results, side, *names = sys.argv[1:]
     cluster = Cluster(Path(program), Path(scratch), side)
