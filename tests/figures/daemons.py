@@ -31,6 +31,7 @@ class Snapshot:
     name: str
     nanoseconds: int
     threads: dict[str, Counters]
+    taken_at: float
 
 
 @dataclass
@@ -73,15 +74,15 @@ def snapshot(init: int) -> dict[str, Snapshot]:
                 with contextlib.suppress(FileNotFoundError, ProcessLookupError):
                     threads[thread.name] = counters_of(thread)
             clock = ~int(process.name) << 3 | 2  # the result of clock_getcpuclockid(3)
-            found[process.name] = Snapshot(name_of(process), time.clock_gettime_ns(clock), threads)
+            found[process.name] = Snapshot(name_of(process), time.clock_gettime_ns(clock), threads, time.monotonic())
     return found
 
 
-def usage(node: str, before: dict[str, Snapshot], after: dict[str, Snapshot], seconds: float) -> Iterator[Usage]:
+def usage(node: str, before: dict[str, Snapshot], after: dict[str, Snapshot]) -> Iterator[Usage]:
     """Yields the usage of each thread between two snapshots. Short processes, such as agents, do not count."""
     for pid in sorted(before.keys() & after.keys(), key=int):
         old, new = before[pid], after[pid]
-        rest = new.nanoseconds - old.nanoseconds
+        seconds, rest = new.taken_at - old.taken_at, new.nanoseconds - old.nanoseconds
         for number, last in new.threads.items():
             first = old.threads.get(number, Counters(last.name, 0, 0))
             spent = last.nanoseconds - first.nanoseconds

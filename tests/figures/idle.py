@@ -6,7 +6,9 @@ Pacemaker's daemons. Resource agents do not count. It needs root, and all daemon
 
 import argparse
 import contextlib
+import os
 import statistics
+import sys
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
@@ -15,7 +17,7 @@ from pathlib import Path
 from daemons import Usage
 from hosts import NODES
 from stacks import Totem
-from trial import COROSYNC_TOTEM, SIDES, Trial, new_trial, require_original
+from trial import COROSYNC_TOTEM, SIDES, Trial, new_trial
 
 # Two intervals of the address's monitor.
 SECONDS = 60
@@ -110,9 +112,13 @@ def main() -> None:
         parser.error("--seconds must be positive")
     if not all("=" in option for option in options.corosync):
         parser.error("--corosync needs KEY=VALUE")
-    require_original()
+    if os.geteuid() or not all(Path("/usr/sbin", name).exists() for name in ("corosync", "pacemakerd", "crm_mon")):
+        parser.error("the comparison needs root and Debian's packages corosync, pacemaker, pacemaker-cli-utils and resource-agents")
     corosync = COROSYNC_TOTEM | dict(option.split("=", 1) for option in options.corosync)
-    report(measure(options.program, options.seconds, options.token, corosync), options.threads)
+    try:
+        report(measure(options.program, options.seconds, options.token, corosync), options.threads)
+    except RuntimeError as error:
+        sys.exit(f"idle: {error}")
 
 
 if __name__ == "__main__":

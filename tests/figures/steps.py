@@ -5,6 +5,7 @@ Each line of the input names a step and its arguments in JSON. Each line of the 
 
 import dataclasses
 import json
+import os
 import random
 import re
 import sys
@@ -35,6 +36,10 @@ class Steps:
         self.side, self.stack = side, STACKS[side]
         self.hosts = list(Hosts(program, directory, self.stack.tools, lambda _: None).by_name.values())
         ip("address add 172.25.0.254/16 dev br0")
+        # A file that was just written is cached in large blocks, of which a process maps more than of an installed program.
+        with open(self.hosts[0].program, "rb") as copy:
+            os.fsync(copy.fileno())
+            os.posix_fadvise(copy.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
     def set_up(self, totem: Totem) -> None:
         self.stack.set_up(self.hosts, totem)
@@ -62,19 +67,20 @@ class Steps:
         return (time.monotonic() - began) * 1000
 
     def serve_address(self) -> str:
-        """Starts an address on the DC, and waits until the cluster is idle. Returns the name of the DC."""
+        """Starts an address on a node that is not the DC, and waits until the cluster is idle. Returns the name of the DC."""
         if not (dc := self.dc()):
             raise RuntimeError("the cluster has lost a node")
-        self.holder = dc
+        self.first_dc, self.holder = dc, next(host for host in reversed(self.hosts) if host is not dc)
+        home = f'<rsc_location id="home" rsc="address" node="{self.holder.name}" score="100"/>'
         dc.must(
             "crm_attribute --name stonith-enabled --update false",
             "crm_attribute --name maintenance-mode --update true",
             f"cibadmin --create --scope resources --xml-text '{RESOURCE}'",
-            f"""cibadmin --create --scope constraints --xml-text '<rsc_location id="home" rsc="address" node="{dc.name}" score="100"/>'""",
+            f"cibadmin --create --scope constraints --xml-text '{home}'",
             "crm_attribute --name maintenance-mode --delete",
         )
-        if not until(TIMEOUT_S, lambda: f" {ADDRESS}/" in dc.sh("ip -o address").text):
-            raise RuntimeError(f"the address did not start on {dc.name}")
+        if not until(TIMEOUT_S, lambda: f" {ADDRESS}/" in self.holder.sh("ip -o address").text):
+            raise RuntimeError(f"the address did not start on {self.holder.name}")
         dc.must("crm_resource --wait")
         time.sleep(SETTLE_S)
         return dc.name
@@ -88,15 +94,15 @@ class Steps:
 
     def usage(self, seconds: float) -> list[dict[str, Any]]:
         """Returns the usage of each thread of all daemons during the next seconds."""
-        before = [(time.monotonic(), daemons.snapshot(host.init)) for host in self.hosts]
+        before = [daemons.snapshot(host.init) for host in self.hosts]
         time.sleep(seconds)
-        after = [(time.monotonic(), daemons.snapshot(host.init)) for host in self.hosts]
-        if self.dc() is not self.holder:
+        after = [daemons.snapshot(host.init) for host in self.hosts]
+        if self.dc() is not self.first_dc:
             raise RuntimeError("the cluster was not idle: it has lost a node or changed its DC")
         return [
             dataclasses.asdict(usage)
-            for host, (began, old), (ended, new) in zip(self.hosts, before, after)
-            for usage in daemons.usage(host.name, old, new, ended - began)
+            for host, old, new in zip(self.hosts, before, after)
+            for usage in daemons.usage(host.name, old, new)
         ]
 
     def memory(self) -> list[float]:

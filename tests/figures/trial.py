@@ -2,7 +2,6 @@
 
 import contextlib
 import json
-import os
 import subprocess
 import sys
 import tempfile
@@ -27,13 +26,8 @@ class Trial:
         """Runs a method of `steps.Steps` in the namespaces, and returns its result."""
         print(json.dumps([step, *arguments]), file=self.process.stdin, flush=True)
         if not (line := self.process.stdout.readline()):
-            sys.exit(f"{self.side}: the step '{step}' failed")
+            raise RuntimeError(f"the step '{step}' failed with {self.side}")
         return json.loads(line)
-
-
-def require_original() -> None:
-    if os.geteuid() or not all(Path("/usr/sbin", name).exists() for name in ("corosync", "pacemakerd", "crm_mon", "pcs")):
-        sys.exit("the comparison needs root and Debian's packages corosync, pacemaker, pacemaker-cli-utils, pcs and resource-agents")
 
 
 @contextlib.contextmanager
