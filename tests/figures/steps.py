@@ -100,9 +100,7 @@ class Steps:
         if self.dc() is not self.first_dc:
             raise RuntimeError("the cluster was not idle: it has lost a node or changed its DC")
         return [
-            dataclasses.asdict(usage)
-            for host, old, new in zip(self.hosts, before, after)
-            for usage in daemons.usage(host.name, old, new)
+            dataclasses.asdict(usage) for host, old, new in zip(self.hosts, before, after) for usage in daemons.usage(host.name, old, new)
         ]
 
     def memory(self) -> list[float]:
