@@ -48,6 +48,14 @@ impl Group {
         all.filter(|(_, excess_ms)| *excess_ms > 0).collect()
     }
 
+    /// Updates only the times since the last heartbeats in an earlier result of [`Self::status`].
+    pub fn update_silences(&self, now: Monotonic, status: &mut GroupStatus) {
+        for node in &mut status.nodes {
+            let contact = self.peers.get(&node.id).and_then(|peer| peer.contact.as_ref());
+            node.silent_ms = contact.map(|contact| now.since(contact.heard_at));
+        }
+    }
+
     /// Returns the warnings that currently apply.
     pub fn warnings(&self, now: Monotonic) -> Vec<Warning> {
         let outdated =

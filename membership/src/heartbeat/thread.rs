@@ -156,6 +156,8 @@ struct Thread<Tell> {
     controller_timeout_ms: u64,
     /// The time at which this thread last read the clock.
     seen_at: Monotonic,
+    /// `true` if a heartbeat was sent since the thread woke. The status may then have changed.
+    has_sent: bool,
     left: bool,
     stop: bool,
     notify: Tell,
@@ -196,6 +198,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
         alive_ms: now.0,
         controller_timeout_ms: STARTUP_TIMEOUT_MS,
         seen_at: now,
+        has_sent: false,
         left: false,
         stop: false,
         notify,
@@ -230,7 +233,10 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             let late_ms = self.seen_at.since(due);
             // Report how late this thread woke before handling any other event. Otherwise the state
             // machine would declare its peers lost after a local pause.
-            self.handle_event(Event::Tick { late_ms });
+            let is_due = self.seen_at >= due;
+            if is_due {
+                self.handle_event(Event::Tick { late_ms });
+            }
             if ready.neighbors {
                 self.refresh_neighbors();
             }
@@ -241,7 +247,12 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             self.process_commands(inbox);
             self.expire_device_lease();
             self.reopen();
-            self.publish(self.seen_at);
+            if std::mem::take(&mut self.has_sent) || is_due || ready.commands {
+                self.publish(self.seen_at);
+            } else if let Ok(mut published) = self.shared.published.try_lock() {
+                published.at_ms = self.seen_at.0;
+                self.group.update_silences(self.seen_at, &mut published.status);
+            }
         }
     }
 
@@ -287,6 +298,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
             let notice = match effect {
                 Effect::Send { link, to, heartbeat } => {
                     self.send(link, &to, &heartbeat);
+                    self.has_sent = true;
                     continue;
                 }
                 Effect::AnswerUnlisted { link, heartbeat } => {

@@ -610,6 +610,13 @@ impl Consensus {
         }
     }
 
+    /// Lengthens the pause between two messages to all members in a large cluster: twice from 16
+    /// members on, and 8 times for 32. Otherwise the repetitions could delay the responses for ever.
+    fn spread_ms(&self, pause_ms: u64) -> u64 {
+        let members = self.view.members.len() as u64;
+        pause_ms * (members * members / 128).max(1)
+    }
+
     fn is_listed(&self) -> bool {
         self.config.nodelist.contains(&self.config.node)
     }

@@ -140,7 +140,11 @@ impl Consensus {
         // If this node's disk is slow, wait long enough for a faster node to win. This node still
         // campaigns afterwards, in case there is no faster node.
         let slow = if self.now < self.slow_until { self.disk_limit_ms() } else { 0 };
-        RANK_MS * ahead as u64 + slow
+        self.spread_ms(RANK_MS) * ahead as u64 + slow
+    }
+
+    fn vote_ms(&self) -> u64 {
+        self.spread_ms(VOTE_MS) << self.attempts.min(BACKOFF_DOUBLINGS_MAX)
     }
 
     /// Starts a campaign if it is due, no write is pending and a quorum is reachable. Returns
@@ -154,18 +158,14 @@ impl Consensus {
             return false;
         }
         let election_delay = self.election_delay();
-        let now = self.now;
+        let (now, retry_ms, vote_ms) = (self.now, self.spread_ms(RETRY_MS), self.vote_ms());
         let Some(raw) = self.phase.raw_mut() else { return false };
         if raw.campaign().is_err() {
             return false;
         }
         // Wait longer before retrying a real vote than a pre-vote. Voters must write a real vote to
         // disk, so retrying too soon would restart the election forever.
-        let wait = if raw.raft.state == StateRole::Candidate {
-            VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX)
-        } else {
-            RETRY_MS
-        };
+        let wait = if raw.raft.state == StateRole::Candidate { vote_ms } else { retry_ms };
         self.attempts = self.attempts.saturating_add(1);
         self.campaign_at = Some(now + wait + election_delay);
         true
@@ -212,7 +212,7 @@ impl Consensus {
         }
         let Some(raw) = self.phase.raw() else { return };
         if raw.raft.state == StateRole::Candidate {
-            let patience = self.now + (VOTE_MS << self.attempts.min(BACKOFF_DOUBLINGS_MAX));
+            let patience = self.now + self.vote_ms();
             if self.campaign_at.is_some_and(|at| at < patience) && !self.candidate {
                 self.campaign_at = Some(patience + self.election_delay());
             }

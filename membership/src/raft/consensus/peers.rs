@@ -298,17 +298,18 @@ impl Consensus {
     /// Resends the handshake message to members that have no session or an outdated message.
     pub(super) fn greet_again(&mut self, out: &mut Vec<Effect>) {
         let (me, now) = (self.config.node, self.now);
+        let interval_ms = self.spread_ms(GREETING_INTERVAL_MS);
         let is_superseded = self.superseded_by().is_some();
         let members: Vec<NodeId> = self.view.members.keys().copied().collect();
         for node in members.into_iter().filter(|node| *node != me) {
             let peer = self.peer(node);
-            let due = peer.greeted.is_none_or(|at| now.since(at) >= GREETING_INTERVAL_MS);
+            let due = peer.greeted.is_none_or(|at| now.since(at) >= interval_ms);
             if (!peer.is_usable() && due) || peer.told_superseded != is_superseded {
                 let heard = peer.heard.as_ref().map(|(token, _)| *token);
                 self.greet(node, heard, out);
             }
         }
-        self.greet_while_stuck(GREETING_INTERVAL_MS, out);
+        self.greet_while_stuck(interval_ms, out);
     }
 
     fn greet(&mut self, to: NodeId, echo: Option<SessionToken>, out: &mut Vec<Effect>) {
