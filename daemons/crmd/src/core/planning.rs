@@ -286,7 +286,7 @@ impl Controller {
         out.push(Effect::SaveInput { plan, severity: Severity::Error, document, now: wall });
         Self::journal(now, JournalEvent::PlanFailed { plan, reason: reason.clone() }, out);
         let recheck = Some(self.config.options().recheck_ms).filter(|interval| *interval > 0);
-        self.planning.failed(now.monotonic, reason, recheck);
+        self.planning.failed(now.monotonic, reason, asked.reasons, recheck);
         let due = self.plan_due_time(now, BATCH_DELAY_MS);
         for reason in asked.later_changes {
             self.planning.want(now, due, Urgency::Soon, reason);

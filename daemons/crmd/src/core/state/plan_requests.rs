@@ -50,6 +50,8 @@ pub(in crate::core) struct Planning {
     transitions: u64,
     /// The error of the last scheduler run, if it failed.
     failure: Option<String>,
+    /// The reasons of a plan that has failed. They are also reasons of the next one.
+    unplanned: Vec<Reason>,
     /// The number of consecutive scheduler failures.
     failures: u32,
     /// The actions that could not run in the last plan because of a dependency cycle.
@@ -216,7 +218,8 @@ impl Planning {
         relations: Relations,
     ) -> Option<u64> {
         let Request::Wanted(wanted) = &mut self.request else { return None };
-        let (first, reasons) = (wanted.first, std::mem::take(&mut wanted.reasons));
+        let (first, mut reasons) = (wanted.first, std::mem::take(&mut self.unplanned));
+        wanted.reasons.drain(..).for_each(|reason| add(&mut reasons, reason));
         let is_continuation = wanted.is_continuation;
         self.plans += 1;
         self.request = Request::Asked(Asked {
@@ -269,9 +272,10 @@ impl Planning {
         &mut self,
         now: Monotonic,
         reason: String,
+        unplanned: Vec<Reason>,
         recheck_ms: Option<u64>,
     ) {
-        self.failure = Some(reason);
+        (self.failure, self.unplanned) = (Some(reason), unplanned);
         let pause = RETRY_DELAY_MS << self.failures.min(8);
         self.failures += 1;
         self.recheck_at = Some(now + recheck_ms.map_or(pause, |recheck| recheck.min(pause)));

@@ -171,6 +171,23 @@ fn a_result_that_comes_while_the_scheduler_is_at_work_leads_to_another_plan() {
 }
 
 #[test]
+fn the_reasons_of_a_failed_plan_are_reasons_of_the_next() {
+    let mut world = World::formed();
+    world.scheduler = false;
+    world.handle(Event::Replan { reason: "the first change".into() });
+    world.advance(10);
+    let plan = world.plan_requests.last().unwrap().0;
+    world.handle(Event::PlanFailed { plan, reason: "it was killed".into() });
+    world.scheduler = true;
+    world.handle(Event::Replan { reason: "the second change".into() });
+    world.advance(10);
+    let journal = world.journal();
+    let has_both =
+        |line: &String| line.contains("the first change") && line.contains("the second change");
+    assert!(journal.iter().any(has_both), "{journal:?}");
+}
+
+#[test]
 fn a_failed_scheduler_run_is_retried_after_a_change_or_a_delay() {
     let mut world = World::formed();
     world.scheduler = false;
