@@ -19,7 +19,7 @@ use status::problem::Severity;
 use status::seen::ClusterSnapshot;
 use status::time::Time;
 
-use super::{convergence, problems_end};
+use super::{convergence, lockspaces, problems_end};
 use crate::client::AdminRequest;
 use crate::host::DaemonInstance;
 use crate::state::ticket::TICKET_RESOURCE;
@@ -47,8 +47,8 @@ pub(crate) fn is_stopped(world: &World) -> Result<(), String> {
 /// Judges a cluster that has settled between two faults. Returns the number of judgements.
 ///
 /// There is none while the nodes cannot know the truth: one lags behind the log, or no monitor has
-/// noticed a crash. There is none either while the ticket's resource is stopped, and while faults
-/// that the simulator has injected still show as problems of a host or as repeated failures.
+/// noticed a crash. There is none either while the ticket's resource is stopped, while a lockspace
+/// is really paused, and while injected faults still show as problems of a host or as repeated failures.
 pub(crate) fn check_between_faults(world: &World) -> Result<u64, String> {
     let cores: Vec<&NodeCore> =
         world.hosts.values().filter_map(|host| Some(&host.core.as_ref()?.core)).collect();
@@ -61,7 +61,9 @@ pub(crate) fn check_between_faults(world: &World) -> Result<u64, String> {
     let seen = Vec::from_iter(cores.iter().map(|core| facts::seen(&core.document()).status));
     let is_unnoticed = |id: &&str| seen.iter().any(|one| !facts::nodes_of(one, id).is_empty());
     let has_failed_often = seen.iter().flat_map(|one| &one.fail_counts).any(|one| one.count >= 3);
-    if (missing.is_empty() && (has_failed_often || convergence::check_resources(world).is_err()))
+    let is_unsettled =
+        convergence::check_resources(world).and(lockspaces::check_running(&world.hosts)).is_err();
+    if (missing.is_empty() && (has_failed_often || is_unsettled))
         || (world.setting.has_ticket && missing.contains(&TICKET_RESOURCE))
         || missing.iter().any(is_unnoticed)
     {

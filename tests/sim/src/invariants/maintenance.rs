@@ -13,14 +13,19 @@ use crate::world::World;
 /// The time in which a command reaches an executor, even if a broken connection must be made again.
 const TRANSIT_MS: u64 = 1_000;
 
-/// Returns the time since which all nodes have known of maintenance mode.
-pub(crate) fn since(world: &World) -> Option<u64> {
-    let knows = |host: &Host| {
+/// Returns `true` if a host's node daemon knows that the cluster is in maintenance mode.
+pub(crate) fn is_known_to(host: &Host) -> bool {
+    let value = || {
         let config =
             host.core.as_ref()?.core.store().committed().at(&["configuration", "crm_config"])?;
-        config.find_id("cib-bootstrap-options-maintenance-mode")?.get("value").map(model::is_true)
+        config.find_id("cib-bootstrap-options-maintenance-mode")?.get("value")
     };
-    let is_on = world.hosts.values().all(|host| knows(host) == Some(true));
+    value().is_some_and(model::is_true)
+}
+
+/// Returns the time since which all nodes have known of maintenance mode.
+pub(crate) fn since(world: &World) -> Option<u64> {
+    let is_on = world.hosts.values().all(is_known_to);
     is_on.then(|| world.maintenance_since.unwrap_or(world.now))
 }
 

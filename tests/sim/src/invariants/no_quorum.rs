@@ -9,6 +9,7 @@
 //! stays active, and so does one that must stop after it.
 //! Hung processes and members without connections are covered by invariant 10.
 
+use super::maintenance;
 use crate::host::Host;
 use crate::setting::{DB, Fencing, ORDERS, RESOURCES};
 use crate::world::World;
@@ -34,6 +35,9 @@ pub(crate) fn check(world: &World) -> Result<(), String> {
         let member = world.hosts.get(&world.router_of(*node).unwrap_or(*node));
         let daemon = member.and_then(|host| host.core.as_ref());
         let Some(daemon) = daemon.filter(|daemon| !daemon.core.view().quorate) else { continue };
+        if member.is_some_and(maintenance::is_known_to) {
+            continue;
+        }
         let side = daemon.core.view().members.keys().filter_map(|member| world.hosts.get(member));
         let remotes = world.remote_hosts.values().filter(|host| host.executor.is_some());
         let busy_until = side.map(Host::busy_until).max().unwrap_or(u64::MAX);
