@@ -82,6 +82,24 @@ LOAD = [
     Figure("1,000 resources created at once, until all run", "scale --runs 3", "all_started_s", "s"),
     Figure("… 5,000", "scale --resources 5000 --runs 1", "all_started_s", "s"),
     Figure(
+        "power loss of a node that runs a third of 1,000 resources, until all run again",
+        "mass-failover --runs 3",
+        "failover_ms",
+        beside=Beside("the same agent calls without a cluster", "agents_alone_ms"),
+    ),
+    Figure(
+        "start of 32 nodes, until all are online",
+        "formation --nodes 32 --runs 3",
+        "start_all_ms",
+        beside=Beside("16 nodes", "start_all_ms", "formation --nodes 16 --runs 3"),
+    ),
+    Figure(
+        "… the processor time of all nodes",
+        "formation --nodes 32 --runs 3",
+        "processor_ms",
+        beside=Beside("16 nodes", "processor_ms", "formation --nodes 16 --runs 3"),
+    ),
+    Figure(
         "monitors of 1,000 addresses on one node, each every 10 s",
         "monitors --nodes 2 --monitors 10 --runs 3",
         "executor_percent_of_a_core",

@@ -283,8 +283,8 @@ mod tests {
         let all = candidates(15, &threes);
         let mut search =
             Search { candidates: &all, best: all.score_set(vec![NodeId(1)]), steps: 0 };
-        let open: Vec<NodeId> = (4..=15).map(NodeId).collect();
-        search.grow(&mut vec![NodeId(1)], &open, &[]);
+        let own = all.index(NodeId(1)).unwrap();
+        search.grow(1 << own, all.neighbors[own], 0);
         assert!(search.steps < 400, "{}", search.steps);
         assert_eq!(search.best.members.len(), 5);
     }
