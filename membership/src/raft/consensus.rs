@@ -437,6 +437,7 @@ impl Consensus {
                     raw.report_unreachable(u64::from(node.0));
                 }
             }
+            Event::Reachable { node } => self.forget_greeting(node),
             Event::SnapshotSent { to, delivered } => self.report_snapshot(to, delivered),
         }
     }
@@ -703,6 +704,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::PersistDone { .. }
         | Event::PersistFailed { .. }
         | Event::Unreachable { .. }
+        | Event::Reachable { .. }
         | Event::SnapshotSent { .. } => None,
     }
 }

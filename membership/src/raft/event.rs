@@ -152,6 +152,8 @@ pub enum Event {
     PersistFailed { seq: u64, error: String },
     /// A message could not be delivered.
     Unreachable { node: NodeId },
+    /// Messages to a node can be delivered from now on.
+    Reachable { node: NodeId },
     /// The delivery result of an `Effect::Send` that had `snapshot` set.
     SnapshotSent { to: NodeId, delivered: bool },
 }

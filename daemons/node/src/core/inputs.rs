@@ -318,6 +318,7 @@ impl NodeCore {
 
     pub(super) fn handle_peer_up(&mut self, now: Now, node: NodeId, out: &mut Vec<Output>) {
         self.peers.connect(node);
+        self.notify_consensus(now, raft::Event::Reachable { node });
         self.notify_lockspaces(now, lockspaces::Event::PeerUp(node), out);
         self.notify_tickets(now, tickets::Event::LeasesWanted(node), out);
         self.send(node, PeerMessage::ping(), out);

@@ -113,12 +113,13 @@ impl KnownToken {
 impl SbdReporter {
     /// Returns `true` if it is time for [`Self::report`].
     pub fn is_due(&self, now: Duration) -> bool {
-        self.last_report.is_none_or(|last_report| now.saturating_sub(last_report) >= self.pause())
+        now >= self.next_report()
     }
 
-    /// Returns the time from the last report to the next.
-    pub fn pause(&self) -> Duration {
-        if self.is_withheld { RETRY_INTERVAL } else { REPORT_INTERVAL }
+    /// Returns the time at which [`Self::report`] is due.
+    pub fn next_report(&self) -> Duration {
+        let pause = if self.is_withheld { RETRY_INTERVAL } else { REPORT_INTERVAL };
+        self.last_report.map_or(Duration::ZERO, |last_report| last_report + pause)
     }
 
     /// Returns the cluster state that this node reports to sbd, or `None` if its membership view

@@ -16,6 +16,7 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use tokio::net::TcpStream;
+use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio_rustls::server::TlsStream;
@@ -95,6 +96,8 @@ pub(crate) struct PeerAddress {
 /// The connections to all peers.
 #[derive(Debug)]
 pub(crate) struct Peers {
+    /// The runtime of all connections.
+    runtime: Handle,
     me: Hello,
     trust: watch::Sender<Trust>,
     inbox: mpsc::Sender<PeerInput>,
@@ -232,6 +235,7 @@ async fn accept(
 impl Peers {
     /// Starts serving peers on `listeners`. Outgoing connections start with `configure`.
     pub(crate) fn start(
+        runtime: Handle,
         me: Hello,
         trust: Trust,
         listeners: Vec<std::net::TcpListener>,
@@ -240,12 +244,13 @@ impl Peers {
         let (trust, watched) = watch::channel(trust);
         let incoming = Incoming { inbox: inbox.clone(), newest: Arc::default(), trust: watched };
         let (outboxes, servers) = (BTreeMap::new(), BTreeMap::new());
-        let mut peers = Self { me, trust, inbox, outboxes, incoming, servers };
+        let mut peers = Self { runtime, me, trust, inbox, outboxes, incoming, servers };
         listeners.into_iter().try_for_each(|listener| peers.serve(listener))?;
         Ok(peers)
     }
 
     fn serve(&mut self, listener: std::net::TcpListener) -> std::io::Result<()> {
+        let _of_peers = self.runtime.enter();
         let address = listener.local_addr()?;
         listener.set_nonblocking(true)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
@@ -359,7 +364,7 @@ impl Peers {
             buffer,
             dial,
             is_member,
-            task: tokio::spawn(link.run()),
+            task: self.runtime.spawn(link.run()),
             is_up,
         }
     }

@@ -153,6 +153,10 @@ impl Daemon {
                 _ = terminate.recv() => self.request_shutdown(),
                 _ = interrupt.recv() => self.request_shutdown(),
             }
+            // The timer cannot fire while inputs keep this thread busy.
+            if self.leaving.is_none() && self.next_tick() <= self.clock.elapsed() {
+                self.tick();
+            }
             self.io.network.flush();
             self.io.dlm.flush();
             self.io.storage.save_fencings(&self.core);
@@ -173,11 +177,12 @@ impl Daemon {
 
     /// Returns the time of the next tick, relative to the daemon's start.
     fn next_tick(&self) -> Duration {
-        self.ticks.due(self.core.settings().token_ms, || {
+        let due = self.ticks.due(self.core.settings().token_ms, || {
             let interval_ms = self.core.rest_interval_ms(self.clock.now().monotonic)?;
-            let interval = Duration::from_millis(interval_ms).min(self.io.sbd.longest_pause());
+            let interval = Duration::from_millis(interval_ms);
             Some(Rest { interval, is_leader: self.core.consensus().leadership().is_leader })
-        })
+        });
+        self.io.sbd.next_report().map_or(due, |report| due.min(report))
     }
 
     fn tick(&mut self) {
@@ -207,9 +212,6 @@ impl Daemon {
                 for _ in 0..INPUT_BATCH_MAX {
                     let Some(input) = self.io.network.try_next_peer_input() else { break };
                     self.handle_peer_input(input);
-                }
-                if self.next_tick() <= self.clock.elapsed() {
-                    self.tick();
                 }
             }
         }

@@ -56,9 +56,9 @@ impl SbdClient {
         self.reporter.is_due(now)
     }
 
-    /// Returns the time that may pass between two reports. It is unlimited on a host without sbd.
-    pub(super) fn longest_pause(&self) -> Duration {
-        self.announced.map_or(Duration::MAX, |_| self.reporter.pause())
+    /// Returns the time of the next report, or `None` on a host without sbd.
+    pub(super) fn next_report(&self) -> Option<Duration> {
+        self.announced.map(|_| self.reporter.next_report())
     }
 
     /// Reports this node's cluster state to sbd. `silence` is the time since the members' last

@@ -91,7 +91,10 @@ const NAMES: [&str; 6] = [
 struct Runtimes {
     /// Runs only the event loop and its timer, so that a tick wakes no other thread.
     event_loop: Runtime,
-    /// Runs the connections and all other tasks. With a second worker, each message would wake both.
+    /// Runs the connections to other nodes, which never block. With a second worker, each message
+    /// would wake both.
+    peers: Runtime,
+    /// Runs all other tasks. Some of them wait for the disk.
     tasks: Runtime,
     /// Serves the tools. Parsing or writing a large CIB delays the timers and I/O of the runtime that
     /// does it, and this must not affect the event loop or peer connections.
@@ -105,7 +108,8 @@ impl Runtimes {
         };
         Ok(Self {
             event_loop: Builder::new_current_thread().enable_time().build()?,
-            tasks: threads("node", 1)?,
+            peers: threads("peers", 1)?,
+            tasks: threads("node", 2)?,
             large: threads("documents", 2)?,
         })
     }
@@ -131,14 +135,14 @@ pub fn main() -> ExitCode {
         return ExitCode::from(NO_RESTART);
     }
     super::trust::install_provider();
-    let Runtimes { event_loop, tasks, large } = match Runtimes::new() {
+    let Runtimes { event_loop, peers, tasks, large } = match Runtimes::new() {
         Ok(runtimes) => runtimes,
         Err(error) => return refuse(&format!("failed to start: {error}")),
     };
     let ended = event_loop.block_on(async {
         let tick = std::pin::pin!(tokio::time::sleep(Duration::ZERO));
         let _of_tasks = tasks.enter();
-        let started = start(&paths, host.start_state, large.handle()).await;
+        let started = start(&paths, host.start_state, peers.handle(), large.handle()).await;
         let started = started.inspect_err(|error| record_start_failure(&paths, error))?;
         StartFailure::clear(&paths);
         let Started { daemon, first, file_writer, lock } = started;
@@ -162,6 +166,7 @@ pub fn main() -> ExitCode {
     match ended {
         Ok(End::StartAgain) => {
             // A background job or a name lookup must not delay the next daemon.
+            peers.shutdown_background();
             tasks.shutdown_background();
             large.shutdown_background();
             tracing::warn!(
@@ -331,6 +336,7 @@ impl Links {
         host: &Host,
         stored: &Stored,
         key_requests: mpsc::Receiver<KeyRequest>,
+        runtime: &Handle,
     ) -> Result<Self, Fatal> {
         let Host { conf, me, keys, boot, salt: _ } = host;
         let incarnation = stored.incarnation;
@@ -364,7 +370,7 @@ impl Links {
             incarnation: incarnation.0,
             version: env!("CARGO_PKG_VERSION").to_owned(),
         };
-        let mut peers = Peers::start(hello, trust, listeners, peer_sender)
+        let mut peers = Peers::start(runtime.clone(), hello, trust, listeners, peer_sender)
             .map_err(|e| fatal(format!("cannot listen for other nodes: {e}")))?;
         peers.configure(&peer_addresses(conf, me.id, &addresses));
         Ok(Self {
@@ -471,7 +477,12 @@ fn settings(
     })
 }
 
-async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Started, Fatal> {
+async fn start(
+    paths: &Paths,
+    state: StartState,
+    peers: &Handle,
+    large: &Handle,
+) -> Result<Started, Fatal> {
     make_directories(paths)?;
     let lock = lock(&paths.run_dir().join("node.lock"))?;
     let socket = heartbeat::key_socket(paths);
@@ -479,7 +490,7 @@ async fn start(paths: &Paths, state: StartState, large: &Handle) -> Result<Start
     let host = Host::read(paths)?;
     restrict_permissions(paths);
     let mut stored = Stored::open(paths, host.boot)?;
-    let links = Links::start(paths, &host, &stored, key_requests).await?;
+    let links = Links::start(paths, &host, &stored, key_requests, peers).await?;
     let inherited = Inherited::read(paths, &host, &stored)?;
     let ticket_files = TicketFiles::new(paths);
     let saved_tickets = ticket_files.read();

@@ -24,7 +24,7 @@ use crate::raft::warning::LogWarning;
 /// voter that has a lower node ID.
 const RANK_MS: u64 = 20;
 /// The time to wait for an existing leader before campaigning, in milliseconds. It is longer than
-/// the leader's heartbeat interval.
+/// the heartbeat interval of a leader that has just seen a node join.
 const LEADER_DISCOVERY_MS: u64 = 150;
 /// The interval between pre-vote attempts, in milliseconds. A peer rejects pre-votes until it also
 /// detects the loss of the leader.
@@ -222,7 +222,8 @@ impl Consensus {
                 // The election was lost. Increase the offset between the candidates with each
                 // attempt to avoid another split vote.
                 let apart = u64::from(self.attempts.clamp(1, 1 << BACKOFF_DOUBLINGS_MAX));
-                self.campaign_at = Some(self.now + RETRY_MS + self.election_delay() * apart);
+                self.campaign_at =
+                    Some(self.now + self.spread_ms(RETRY_MS) + self.election_delay() * apart);
             }
             self.candidate = false;
         }

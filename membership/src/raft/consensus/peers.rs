@@ -295,6 +295,13 @@ impl Consensus {
         }
     }
 
+    /// Lets the next tick repeat the handshake message to a peer, which could not be delivered before.
+    pub(super) fn forget_greeting(&mut self, node: NodeId) {
+        if let Some(peer) = self.peers.get_mut(&node) {
+            peer.greeted = None;
+        }
+    }
+
     /// Resends the handshake message to members that have no session or an outdated message.
     pub(super) fn greet_again(&mut self, out: &mut Vec<Effect>) {
         let (me, now) = (self.config.node, self.now);

@@ -37,7 +37,7 @@ fn trust(node: u32, current: u8, others: &[u8]) -> Trust {
 fn start(node: u32, listeners: Vec<std::net::TcpListener>) -> (Peers, mpsc::Receiver<PeerInput>) {
     let (inbox, inputs) = mpsc::channel(16);
     let hello = Hello { node, ..Hello::default() };
-    (Peers::start(hello, trust(node, 7, &[]), listeners, inbox).unwrap(), inputs)
+    (Peers::start(Handle::current(), hello, trust(node, 7, &[]), listeners, inbox).unwrap(), inputs)
 }
 
 #[tokio::test]
