@@ -3,7 +3,7 @@
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-MANUAL = HERE.parents[2] / "docs/safety.md"
+MANUAL = HERE.parents[2] / "docs/differences.md"
 
 
 def accepted() -> set[str]:
