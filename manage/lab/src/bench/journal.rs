@@ -61,13 +61,11 @@ fn share_of_a_core(
     host: &Host,
     mut step: impl FnMut() -> Result<(), LabError>,
 ) -> Result<f64, LabError> {
-    let (began, before) = (Instant::now(), processor_time(host, "systole node")?);
+    let (began, before) = (Instant::now(), processor_time(host, " node")?);
     while began.elapsed() < WINDOW {
         let stepped = Instant::now();
         step()?;
         pause(REFRESH_EVERY.saturating_sub(stepped.elapsed()));
     }
-    Ok(processor_time(host, "systole node")?
-        .saturating_sub(before)
-        .div_duration_f64(began.elapsed()))
+    Ok(processor_time(host, " node")?.saturating_sub(before).div_duration_f64(began.elapsed()))
 }

@@ -1,5 +1,6 @@
 //! Implements `bench memory`, which measures the memory of idle nodes.
 
+use std::path::Path;
 use std::time::Duration;
 
 use super::options::Options;
@@ -51,12 +52,14 @@ fn alone_mib(host: &Host) -> Result<f64, LabError> {
 /// Returns the `smaps_rollup` of each process of Systole on a host.
 fn memory_summaries(host: &Host) -> Result<Vec<String>, LabError> {
     let mut summaries = Vec::new();
+    let own = std::env::current_exe().unwrap_or_default();
     for pid in host.processes_like("")? {
         let words = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
         let line = String::from_utf8_lossy(&words).replace('\0', " ");
         let program = line.split(' ').next().unwrap_or_default();
         let names = ["systole", "pcsd", "pacemaker-controld", "pacemaker-remoted"];
-        if names.iter().any(|name| program.ends_with(name)) {
+        let is_ours = own == Path::new(program) || names.iter().any(|name| program.ends_with(name));
+        if is_ours && !line.contains(" lab-init ") {
             summaries.extend(std::fs::read_to_string(format!("/proc/{pid}/smaps_rollup")));
         }
     }

@@ -5,7 +5,7 @@ use std::fs;
 use std::time::{Duration, Instant};
 
 use super::options::Options;
-use super::steps::{until_idle, wait_all_started};
+use super::steps::{measured_processes, until_idle, wait_all_started};
 use super::table::Table;
 use crate::cluster::Cluster;
 use crate::console::pause;
@@ -33,7 +33,7 @@ pub(crate) fn run(cluster: &Cluster, options: &Options, table: &mut Table) -> Re
     wait_all_started(cluster, count, Instant::now(), &mut Table::default())?;
     until_idle(cluster, 0)?;
     for _ in 0..options.runs {
-        table.row("executor_percent_of_a_core").add(percent_of_a_core(host, "systole lrmd")?);
+        table.row("executor_percent_of_a_core").add(percent_of_a_core(host, " lrmd")?);
     }
     Ok(())
 }
@@ -72,7 +72,7 @@ fn addresses(count: u32, monitors_s: u32) -> String {
 /// reaped children.
 pub(super) fn ticks(host: &Host, process: &str) -> Result<u32, LabError> {
     let mut total = 0;
-    for pid in host.processes_like(process)? {
+    for pid in measured_processes(host, process)? {
         let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
         // The command name in parentheses may contain spaces. `utime` to `cstime` are fields 14 to 17.
         let fields = text.rsplit(')').next().unwrap_or_default().split_whitespace();

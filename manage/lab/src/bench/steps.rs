@@ -5,6 +5,8 @@ use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
+use nix::unistd::Pid;
+
 use super::options::Options;
 use super::table::Table;
 use crate::cluster::Cluster;
@@ -96,11 +98,21 @@ pub fn until_idle(cluster: &Cluster, observer: usize) -> Result<(), LabError> {
     cluster.must(observer, "crm_resource --wait --timeout=60s").map(drop)
 }
 
+/// Returns the processes whose command line contains `words`. There must be one, or a figure would
+/// be 0. The program can have any name, so `words` must not rely on that.
+pub(super) fn measured_processes(host: &Host, words: &str) -> Result<Vec<Pid>, LabError> {
+    let found = host.processes_like(words)?;
+    if found.is_empty() {
+        return Err(failed(&format!("{} has no process like '{words}'", host.name())));
+    }
+    Ok(found)
+}
+
 /// Returns the processor time of the threads of all processes whose command line contains `process`.
 /// It reads `schedstat`, because clock ticks are too coarse for fractions of a percent.
 pub(super) fn processor_time(host: &Host, process: &str) -> Result<Duration, LabError> {
     let mut nanoseconds = 0;
-    for pid in host.processes_like(process)? {
+    for pid in measured_processes(host, process)? {
         for thread in fs::read_dir(format!("/proc/{pid}/task")).into_iter().flatten().flatten() {
             let text = fs::read_to_string(thread.path().join("schedstat")).unwrap_or_default();
             nanoseconds +=
