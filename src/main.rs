@@ -5,6 +5,7 @@ mod command;
 mod compatible;
 mod links;
 mod manual;
+mod tool_page;
 
 use std::ffi::OsString;
 use std::path::Path;

@@ -8,10 +8,12 @@ use pcs_cli::roff::escape_roff;
 
 use crate::command::grammar;
 use crate::compatible::LINKS;
+use crate::tool_page;
 
 const SOURCE: &str = concat!("systole ", env!("SYSTOLE_VERSION"));
 
-const SEE_ALSO: &str = ".SH SEE ALSO\n.BR pcs (8),\n.BR systole (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n";
+/// The references that end the section SEE ALSO of each page.
+const REFERENCES: &str = ".BR pcs (8),\n.BR systole (8),\n.BR corosync.conf (5),\nand the manual in /usr/share/doc/systole\n";
 
 /// Writes the manual pages into the `man5`, `man7` and `man8` subdirectories of `directory`.
 pub(crate) fn install(directory: &Path) -> Result<(), String> {
@@ -46,7 +48,7 @@ fn add_own_pages(command: &clap::Command, pages: &mut Vec<(String, String)>) -> 
     page.render(&mut text).map_err(|error| error.to_string())?;
     pages.push((
         format!("man8/{}", page.get_filename()),
-        String::from_utf8_lossy(&text).into_owned() + SEE_ALSO,
+        String::from_utf8_lossy(&text).into_owned() + ".SH SEE ALSO\n" + REFERENCES,
     ));
     let mut visible = command.get_subcommands().filter(|command| !command.is_hide_set());
     visible.try_for_each(|command| add_own_pages(command, pages))
@@ -58,13 +60,15 @@ fn page_of_tool(name: &str, purpose: &str) -> Result<String, String> {
         .and_then(|own| Command::new(own).args([name, "--help"]).stdin(Stdio::null()).output())
         .map_err(|error| format!("cannot run '{name} --help': {error}"))?;
     let help = if help.stdout.is_empty() { help.stderr } else { help.stdout };
-    let help: Vec<String> =
-        String::from_utf8_lossy(&help).trim().lines().map(escape_roff).collect();
+    let help = String::from_utf8_lossy(&help);
+    let related: String = LINKS
+        .into_iter()
+        .filter(|&(tool, _)| tool != name && tool != "pcs" && tool_page::mentions(&help, tool))
+        .map(|(tool, _)| format!(".BR {} (8),\n", escape_roff(tool)))
+        .collect();
     Ok(format!(
-        ".TH {} 8 \"\" \"{SOURCE}\" \"Cluster administration\"\n.SH NAME\n{} \\- {}\n.SH DESCRIPTION\n.nf\n{}\n.fi\n{SEE_ALSO}",
+        ".TH {} 8 \"\" \"{SOURCE}\" \"Cluster administration\"\n{}.SH SEE ALSO\n{related}{REFERENCES}",
         name.to_uppercase(),
-        escape_roff(name),
-        escape_roff(purpose),
-        help.join("\n")
+        tool_page::sections(name, purpose, &help)
     ))
 }

@@ -38,6 +38,30 @@ fn help_for_an_install_command_creates_no_directory() {
     assert_eq!(fs::read_dir(home.path()).unwrap().count(), 0);
 }
 
+/// Splits a text into words and options.
+fn words_of(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|c: char| !c.is_alphanumeric() && !"-_$?".contains(c)).filter(|w| !w.is_empty())
+}
+
+/// Asserts that a tool's manual page has each option of its help in bold, and each other word too.
+fn assert_page_has_help(page: &str, help: &str) {
+    assert!(page.contains(".SH SYNOPSIS\n") && page.contains(".SH DESCRIPTION\n"), "{page}");
+    let page = page.replace("\\-", "-").replace("\\(aq", "'");
+
+    let bold = page.split("\\f").filter_map(|piece| piece.strip_prefix('B'));
+    let bold: Vec<&str> = bold.flat_map(words_of).collect();
+    let without_examples = help.split_once("\nExamples:").map_or(help, |(before, _)| before);
+    for option in words_of(without_examples).filter(|word| word.starts_with('-') && *word != "-") {
+        assert!(bold.contains(&option), "{option} is not bold in {page}");
+    }
+
+    let text = page.replace("\\fB", "").replace("\\fI", "").replace("\\fR", "").to_lowercase();
+    let words: Vec<&str> = words_of(&text).collect();
+    for word in words_of(&help.to_lowercase()).filter(|word| *word != "usage") {
+        assert!(words.contains(&word), "{word} is not in {page}");
+    }
+}
+
 #[test]
 fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
     let home = tempfile::tempdir().unwrap();
@@ -48,12 +72,12 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
     for link in fs::read_dir(home.path().join("bin")).unwrap() {
         let name = link.unwrap().file_name().into_string().unwrap();
         let text = page(&format!("man8/{name}.8")).unwrap();
-        // Require more than a skeleton: the heading and the references of a manual page alone take
-        // 12 lines.
-        assert!(
-            text.lines().count() > 13 && !text.to_lowercase().contains("unknown option"),
-            "{name}: {text}"
-        );
+        assert!(!text.to_lowercase().contains("unknown option"), "{name}: {text}");
+        if name != "pcs" {
+            let help = systole(home.path(), &[&name, "--help"]);
+            let help = String::from_utf8([help.stdout, help.stderr].concat()).unwrap();
+            assert_page_has_help(&text, &help);
+        }
     }
     assert!(page("man8/pcs.8").unwrap().contains("\\-f\\fR <file>"));
     for part in
