@@ -2,12 +2,14 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 macro_rules! codes {
     ($(#[$doc:meta])* $name:ident : $repr:ty { $($(#[$vdoc:meta])* $variant:ident = $number:literal => $text:literal,)* } else $fallback:ident) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[derive(JsonSchema)]
         pub enum $name { $($(#[$vdoc])* $variant = $number,)* }
 
         impl $name {
@@ -95,6 +97,7 @@ codes! {
         NotConnected = 8 => "Internal communication failure",
         /// The action could not be attempted.
         Invalid = 9 => "Cannot execute now",
+        /// No fence device can fence the target.
         NoFenceDevice = 10 => "No fence device",
         /// The secret parameters of the agent are unavailable.
         NoSecrets = 11 => "CIB secrets unavailable",

@@ -54,9 +54,13 @@ pub struct GroupStatus {
     pub longest_pause_ms: u64,
     /// `true` if the heartbeat thread has real-time scheduling.
     pub real_time: bool,
-    /// The text of the current membership warnings. The node daemon fills it in for tools.
+    /// The text of the current membership warnings.
+    ///
+    /// The node daemon fills it in for tools.
     pub warnings: Vec<String>,
-    /// This node's connection to the quorum device. The node daemon fills it in for tools.
+    /// This node's connection to the quorum device.
+    ///
+    /// The node daemon fills it in for tools.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<crate::quorum_device::DeviceStatus>,
 }
@@ -65,6 +69,7 @@ pub struct GroupStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "MemberStatus")]
 pub struct NodeStatus {
+    /// The `nodeid` in corosync.conf.
     pub id: NodeId,
     pub name: String,
     /// The number of votes that the node announces, or else the number in corosync.conf.
@@ -107,6 +112,7 @@ pub enum ContactState {
 /// One link of a node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LinkStatus {
+    /// The link's number: the N of `ringN_addr`.
     pub link: LinkId,
     /// The node's address on this link, or its host name until the name is resolved.
     pub address: String,
@@ -129,6 +135,7 @@ impl GroupStatus {
 /// The quorum state of a membership view, with the vote counts and options that determine it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Quorum {
+    /// `true` if the partition has quorum.
     pub quorate: bool,
     /// The number of expected votes.
     pub expected: u32,
@@ -148,7 +155,8 @@ pub struct Quorum {
     pub auto_tie_breaker: bool,
     /// `true` if `allow_downscale` is in effect.
     pub allow_downscale: bool,
-    /// The nodes that `wait_for_all` is still waiting for although there are enough votes.
+    /// The IDs of the nodes that `wait_for_all` is still waiting for although there are enough
+    /// votes.
     pub waiting_for: Vec<NodeId>,
     /// `true` if the partition has exactly half the votes and wins the tie breaker.
     pub by_tie_breaker: bool,

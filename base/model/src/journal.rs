@@ -13,6 +13,7 @@ mod ticket;
 
 use std::collections::BTreeMap;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{BootId, ExecStatus, NodeName, ResourceId, WallTime, base_id};
@@ -37,8 +38,8 @@ pub struct JournalEntry {
     pub what: JournalEvent,
 }
 
-/// An event recorded in the journal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// The kind of an event that the journal records, with its fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum JournalEvent {
     /// A node became the DC, or the DC's stand-in in a partition without quorum.
@@ -80,9 +81,22 @@ pub enum JournalEvent {
         reason: Option<String>,
     },
     /// The execution of a plan started.
-    Plan { plan: u64, reasons: Vec<Reason>, actions: ActionList },
+    Plan {
+        /// The number of the plan.
+        plan: u64,
+        /// The reasons for the plan, as phrases.
+        #[schemars(with = "Vec<String>")]
+        reasons: Vec<Reason>,
+        /// The actions as phrases, such as `start web on ser2`. A long list ends with `and N more`.
+        #[schemars(with = "Vec<String>")]
+        actions: ActionList,
+    },
     /// A plan was aborted. Its running operations still finish.
-    Aborted { plan: u64, reason: Reason },
+    Aborted {
+        plan: u64,
+        #[schemars(with = "String")]
+        reason: Reason,
+    },
     /// A plan finished.
     Finished {
         plan: u64,
@@ -166,8 +180,12 @@ pub enum JournalEvent {
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         standby: BTreeMap<String, bool>,
     },
-    /// A node reported a warning.
-    Warned { node: NodeName, text: String },
+    /// A node reported the warning in `text`.
+    Warned {
+        node: NodeName,
+        #[schemars(skip)]
+        text: String,
+    },
     /// A node requested a clean shutdown.
     LeaveAsked { node: NodeName },
     /// A leaving node has stopped its resources and may shut down.
@@ -207,10 +225,12 @@ pub enum JournalEvent {
 }
 
 /// The origin of a request to clear the failures and history of a resource.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClearTrigger {
+    /// `pcs resource cleanup`.
     Cleanup,
+    /// `pcs resource refresh`.
     Refresh,
     /// The cluster itself, because the records have expired or are outdated.
     Plan,

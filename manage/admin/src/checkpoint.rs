@@ -27,18 +27,20 @@ const DETAILED_MAX: usize = 30;
 pub struct Checkpoints {
     /// The previous versions, oldest first.
     pub checkpoints: Vec<Checkpoint>,
-    /// The present version. It is listed only together with the changes.
+    /// The present version. It is listed only with `--full`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub live: Option<Checkpoint>,
 }
 
-/// One version of the configuration.
+/// One version of the configuration. Only `--full` gives the fields from `version` on, and only for
+/// the newest 30 versions.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Checkpoint {
-    /// The checkpoint's number, or `None` for the live configuration.
+    /// The number for `view`, `diff` and `restore`, or `None` for the live configuration.
     pub number: Option<u64>,
-    /// The modification time of the CIB file, formatted in the local time zone.
+    /// The same as `time`, in the local time zone.
     pub date: Option<String>,
+    /// The time at which the version was saved.
     pub time: Option<Time>,
     /// The change that led to this version, if it was requested and the file can be read.
     #[serde(flatten)]
@@ -52,10 +54,13 @@ pub struct CheckpointChange {
     /// The version for `pcs config undo`, if this node has a record that a user made the change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<ConfigVersion>,
+    /// The user who made the change.
     pub user: Option<String>,
+    /// The program that made the change.
     pub client: Option<String>,
+    /// The node on which the change was made.
     pub node: Option<String>,
-    /// A phrase for each difference, with secrets masked.
+    /// A phrase for each difference from the version before, with secrets masked.
     pub changes: Vec<String>,
 }
 

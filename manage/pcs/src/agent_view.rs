@@ -66,9 +66,13 @@ pub fn summaries(
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct AgentView<'a> {
     name: String,
+    /// The description in one line.
     shortdesc: Option<&'a str>,
+    /// The full description.
     longdesc: Option<&'a str>,
+    /// The parameters that the agent takes.
     parameters: Vec<ParameterView<'a>>,
+    /// The actions that the agent supports.
     actions: Vec<ActionView<'a>>,
 }
 
@@ -81,9 +85,13 @@ struct ActionView<'a> {
     role: Option<&'a str>,
     #[serde(rename = "start-delay")]
     start_delay: Option<&'a str>,
+    /// The depth of a monitor.
     #[serde(rename = "OCF_CHECK_LEVEL")]
     depth: Option<&'a str>,
+    /// For the action `on` of a fence agent, `true` if the cluster must unfence each node before it
+    /// runs resources.
     automatic: bool,
+    /// For a fence agent, `true` if the action must run on the node that it is about.
     on_target: bool,
 }
 
@@ -91,19 +99,26 @@ struct ActionView<'a> {
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ParameterView<'a> {
     name: &'a str,
+    /// The description in one line.
     shortdesc: Option<&'a str>,
+    /// The full description.
     longdesc: Option<&'a str>,
+    /// The type of the value, such as `string`, `boolean` or `select`.
     #[serde(rename = "type")]
     kind: &'a str,
     default: Option<&'a str>,
+    /// The allowed values, if the parameter has a list of them.
     enum_values: Option<&'a [String]>,
     required: bool,
     advanced: bool,
     deprecated: bool,
+    /// The parameters that replace this one.
     deprecated_by: &'a [String],
     /// Always `null`.
     deprecated_desc: Option<&'a str>,
+    /// The name of the group of parameters whose values must differ between resources.
     unique_group: Option<&'a str>,
+    /// `true` if a change needs only a reload, and no restart.
     reloadable: bool,
 }
 

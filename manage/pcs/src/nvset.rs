@@ -15,7 +15,7 @@ pub fn get<'a>(pairs: &'a [(String, String)], name: &str) -> Option<&'a str> {
     pairs.iter().rev().find(|(key, _)| key == name).map(|(_, value)| value.as_str())
 }
 
-/// A serializable view of an `nvpair`.
+/// A name-value pair (`nvpair`).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PairView {
     pub id: String,
@@ -23,7 +23,7 @@ pub struct PairView {
     pub value: String,
 }
 
-/// A serializable view of a set of name-value pairs.
+/// A set of name-value pairs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "AttributeSet")]
 pub struct SetView {

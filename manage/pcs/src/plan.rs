@@ -16,9 +16,11 @@ use crate::plan_time::{self, Timing};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ChangeKind {
+    /// The element is new.
     Created,
     /// The element's attributes, contents or parent changed.
     Changed,
+    /// The element is deleted.
     Removed,
 }
 
@@ -47,6 +49,7 @@ pub struct Consequence {
     pub subject: String,
     /// The nodes and roles involved.
     pub details: String,
+    /// The scheduler's reason for the action.
     pub reason: Option<String>,
     /// `true` if the action cannot run at present.
     pub blocked: bool,

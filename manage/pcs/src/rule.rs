@@ -13,15 +13,16 @@ pub use crate::rule_parse::{RuleError, parse};
 /// The value of [`RuleView::in_effect`] for an expired rule.
 const EXPIRED: &str = "EXPIRED";
 
-/// A serializable view of a rule or one of its expressions.
+/// A rule or one of its expressions.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct RuleView {
     pub id: String,
     /// `RULE`, `EXPRESSION`, `DATE_EXPRESSION`, `OP_EXPRESSION` or `RSC_EXPRESSION`.
     #[serde(rename = "type")]
     pub kind: &'static str,
-    /// `IN_EFFECT`, `NOT_YET_IN_EFFECT`, `EXPIRED` or `UNKNOWN`. It is `UNKNOWN` until `evaluate`
-    /// is called.
+    /// `IN_EFFECT`, `NOT_YET_IN_EFFECT`, `EXPIRED`, or `UNKNOWN` if the rule was not evaluated.
+    ///
+    /// It is `UNKNOWN` until `evaluate` is called.
     pub in_effect: &'static str,
     /// The XML attributes, in display order.
     #[serde(serialize_with = "as_map")]

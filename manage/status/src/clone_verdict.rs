@@ -25,8 +25,9 @@ pub struct CloneSummary {
     pub id: String,
     /// The nodes on which the scheduler has placed an instance.
     pub nodes: Vec<String>,
+    /// The nodes that have no instance.
     pub without_instance: Vec<MissingInstance>,
-    /// `None` if the clone is not promotable.
+    /// The choice of the promoted instances, or `None` if the clone is not promotable.
     pub promotion: Option<PromotionSummary>,
     /// The hosts of those `nodes` that are replicas of a bundle.
     #[serde(skip)]
@@ -38,6 +39,7 @@ pub struct CloneSummary {
 pub struct MissingInstance {
     pub node: String,
     pub reason: String,
+    /// Suggested commands or steps that would give the node an instance.
     pub remedies: Vec<Remedy>,
 }
 
@@ -48,6 +50,7 @@ pub struct PromotionSummary {
     pub promoted: Vec<String>,
     /// The node with the highest promotion score among those whose instance is not to be promoted.
     pub runner_up: Option<String>,
+    /// The summary for people.
     pub text: String,
     /// Suggested commands or steps that would promote the instance on `runner_up`.
     pub remedies: Vec<Remedy>,

@@ -23,7 +23,9 @@ pub fn is_close_to_timeout(duration_ms: u64, timeout_ms: u64) -> bool {
 pub struct RecurringOperation {
     /// The resource ID, possibly with an instance number.
     pub resource: String,
-    /// The node name. The executor may leave it empty.
+    /// The node on which the operation runs.
+    ///
+    /// The executor may leave it empty.
     #[serde(default)]
     pub node: String,
     /// The action, usually `monitor`.

@@ -22,9 +22,12 @@ pub struct Event {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub struct Observer {
     pub node: String,
-    /// The members that the node saw. Empty if `is_whole`, to keep the usual event small.
+    /// The members that the node saw, unless `is_whole`.
+    ///
+    /// They are left out to keep the usual event small.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<String>,
+    /// `true` if these members had quorum.
     pub quorate: bool,
     /// `true` if all configured nodes were members.
     pub is_whole: bool,

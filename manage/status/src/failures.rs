@@ -11,7 +11,9 @@ use serde::Serialize;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct FailedAction {
     pub resource: String,
+    /// The action, such as `start`.
     pub operation: String,
+    /// The interval, or 0 for an operation that does not recur.
     pub interval_ms: u64,
     pub node: String,
     /// The exit code of the agent.
@@ -80,6 +82,7 @@ pub struct FailCount {
     pub resource: String,
     /// The operation, or an empty string if the attribute name does not include one.
     pub operation: String,
+    /// The interval of the operation, or 0 if it does not recur.
     pub interval_ms: u64,
     /// The number of failures. `None` means `INFINITY`.
     pub count: Option<u64>,

@@ -23,6 +23,7 @@ pub enum Outcome {
     Pending,
     /// The fencing succeeded.
     Done,
+    /// The fencing failed.
     Failed,
 }
 
@@ -44,31 +45,36 @@ pub struct Fencing {
     pub outcome: Outcome,
     /// The evidence of success, or the reason why the fencing failed or is waiting.
     pub reason: String,
-    /// The start time, in seconds since the epoch.
+    /// The time of the request, in seconds since the epoch.
     pub began: i64,
-    /// The end time, in seconds since the epoch.
+    /// The time of the result, in seconds since the epoch.
     pub ended: Option<i64>,
     /// `true` if the target reappeared without having rebooted, which proves that it was never off.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub refuted: bool,
-    /// `true` if a reboot has left the target off, because no device switches it on again.
+    /// `true` if a reboot has left the target off, because no device switches it on again, as with
+    /// `pcmk_reboot_action=off`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub stays_off: bool,
-    /// `true` if a reboot has switched the target off, and will switch it on when that is safe.
+    /// `true` if a reboot has switched the target off, and will switch it on when that is safe. See
+    /// docs/safety.md#when-nodes-boot-without-the-others.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_kept_off: bool,
     /// `true` if a device has only cut the target off from its storage or network.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cuts_off: bool,
-    /// The reason why the fencing was requested. Older versions record none.
+    /// The reason why the fencing was requested. `None` if 0.1.0 at level 0 requested it: see
+    /// docs/install.md#while-the-nodes-run-different-versions.
     #[serde(default)]
     pub cause: Option<String>,
     /// The user who requested the fencing. `None` if the cluster itself requested it, or if an
     /// older version wrote the record.
     #[serde(default)]
     pub user: Option<String>,
+    /// The time of the request.
     #[serde(default)]
     pub start_time: Option<Time>,
+    /// The time of the result.
     #[serde(default)]
     pub end_time: Option<Time>,
     /// The time from the request to the result, including all delays and attempts.
@@ -81,6 +87,7 @@ pub struct Fencing {
 pub struct FencerInfo {
     /// The nodes that have guaranteed that their watchdogs reset them.
     pub self_fencing: Vec<String>,
+    /// The devices that are skipped for a node, because their last reported success proved false.
     pub distrusted: Vec<DistrustedDevice>,
 }
 

@@ -14,8 +14,8 @@ use crate::problem::{ObjectKind, Problem, ProblemKind, Remedy, Severity, Subject
 use crate::services::{self, Service};
 use crate::time::Time;
 
-/// One fault with all the problems that it causes. A problem is given as its index in the list of
-/// all problems.
+/// One fault with all the problems that it causes. A problem is given as its index in `problems` of
+/// the status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Incident {
     /// The highest severity of the problems.

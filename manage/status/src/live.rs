@@ -53,12 +53,16 @@ pub struct LiveInfo {
     pub busy: bool,
     /// The entries of `waits` as plain text, for older versions that do not read that field.
     pub waiting: Vec<String>,
-    /// The conditions that the controller is waiting for. See [`Self::all_waits`].
+    /// The conditions that the controller is waiting for.
+    ///
+    /// See [`Self::all_waits`].
     #[serde(default)]
     pub waits: Vec<Wait>,
     /// The entries of `problems` as plain text, for older versions that do not read that field.
     pub warnings: Vec<String>,
-    /// The problems that the members of this partition report. See [`Self::all_problems`].
+    /// The problems that the members of this partition report.
+    ///
+    /// See [`Self::all_problems`].
     #[serde(default)]
     pub problems: Vec<Problem>,
     /// The time at which each warning about a one-time event was raised, in seconds since the
@@ -89,10 +93,12 @@ pub struct LiveInfo {
     /// The connections to remote nodes, guest nodes and bundle nodes, sorted by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remote_nodes: Vec<LiveRemoteNode>,
-    /// The number of successful fencings of each node since the node daemon started.
+    /// The number of successful fencings by node name since the node daemon started, without
+    /// unfencings.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub done_fencings: BTreeMap<String, u32>,
-    /// The number of failed fencings of each node since the node daemon started.
+    /// The number of failed fencings by node name since the node daemon started, without
+    /// unfencings.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub failed_fencings: BTreeMap<String, u32>,
 }
@@ -183,15 +189,18 @@ fn untyped(text: &str) -> Problem {
     Problem::new(ProblemKind::Other, Severity::Warning, Subject::Cluster, Text::quote(text))
 }
 
-/// A condition that the controller is waiting for before it can proceed.
+/// A condition that the controller is waiting for before it can proceed. Its `time` is the
+/// beginning of the wait.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Wait {
-    /// The condition. Its `time` is the beginning of the wait.
+    /// The condition.
     #[serde(flatten)]
     pub problem: Problem,
-    /// The time at which the wait ends at the latest, or at which a failed step is retried.
+    /// The time at which the wait ends at the latest, or at which a failed step such as a fencing
+    /// is retried.
     pub end_time: Option<Time>,
-    /// The resources whose next actions wait for this operation.
+    /// For a `slow_operation`, the related resources whose next actions wait for it. See
+    /// docs/operations.md.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waiting_resources: Vec<String>,
 }
@@ -240,6 +249,7 @@ pub struct Hold {
 /// One node of corosync.conf.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LiveNode {
+    /// The `nodeid` in corosync.conf.
     pub id: u32,
     pub name: String,
     /// `true` if the node is in the current membership view.
@@ -264,7 +274,8 @@ pub struct LiveNode {
     /// host no longer lists it. The reader of the status sets this field.
     #[serde(skip)]
     pub is_half_removed: bool,
-    /// The feature level of the node's version, if the node has responded to this daemon.
+    /// The feature level of the node's version, if the node has responded to this daemon. See
+    /// docs/install.md#while-the-nodes-run-different-versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<u32>,
 }
@@ -352,7 +363,7 @@ pub enum ObstacleKind {
     Election,
     /// The survivor of a two-node cluster is fencing the other node.
     Fencing,
-    /// This node's log has stopped. A problem of the kind [`ProblemKind::LogStopped`] has the reason.
+    /// This node's log has stopped. A problem of the kind `log_stopped` has the reason.
     Stopped,
     /// A reason that a newer version has sent and that this version does not know.
     #[serde(other)]

@@ -18,7 +18,7 @@ pub struct Verdict {
     pub remedies: Vec<Remedy>,
 }
 
-/// The kind of a [`Verdict`]. Programs branch on it, never on the text.
+/// The root cause of a resource's state. Programs branch on it, never on the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum RootCause {
@@ -36,7 +36,7 @@ pub enum RootCause {
     AwaitsOperations {
         operations: Vec<Prerequisite>,
     },
-    /// The resource may still run on a node that must be fenced.
+    /// The resource may still run on a node that must be fenced, or follows a resource that may.
     AwaitsFencing {
         node: String,
     },
@@ -52,10 +52,13 @@ pub enum RootCause {
     CloneMin {
         clone: String,
         constraint: String,
+        /// The value of `clone-min`.
         needed: usize,
+        /// The number of instances that can run.
         available: usize,
     },
-    /// ACLs hide settings from this user that may decide the resource's state.
+    /// Access lists hide settings from this user that may decide the resource's state, so no
+    /// actions are listed.
     Hidden,
     /// This partition has no quorum, and the absent nodes may form a partition that has quorum.
     NoQuorum {
@@ -65,7 +68,8 @@ pub enum RootCause {
     NodesStopped {
         nodes: Vec<String>,
     },
-    /// The nodes that could run the resource are offline, in standby or otherwise unavailable.
+    /// The nodes that could run the resource are offline, in standby, in maintenance or otherwise
+    /// unavailable.
     NodesUnavailable {
         nodes: Vec<String>,
     },
@@ -78,14 +82,15 @@ pub enum RootCause {
     /// The resource keeps failing and being restarted on a node.
     RestartLoop {
         node: String,
+        /// The fail count.
         count: i64,
     },
     /// No node has enough free capacity, or the present node has too little.
     Capacity,
     /// `symmetric-cluster` is false, and no constraint allows a node.
     NotAllowed,
-    /// No node can run the resource. Either there are several reasons, or no other variant
-    /// describes the reason.
+    /// No node can run the resource. Either there are several reasons, or no other kind describes
+    /// the reason.
     NoNode,
     /// The resource or its ancestor `by` has `target-role=Stopped`.
     Disabled {
@@ -96,13 +101,17 @@ pub enum RootCause {
         ticket: String,
         state: TicketState,
     },
+    /// `stop-all-resources` is set.
     StopAllResources,
+    /// Fencing is enabled, and no fence device is configured.
     NoFenceDevice,
     /// The resource was left running when the cluster was stopped on `node`.
     LeftRunning {
         node: String,
     },
+    /// The resource has `is-managed=false`.
     Unmanaged,
+    /// The cluster, the resource or its node is in maintenance.
     Maintenance,
     /// The resource is not configured, or is a clone instance beyond the clone's limit.
     Removed,
@@ -116,7 +125,9 @@ pub enum PromotionObstacle {
     NoScore,
     /// A location or colocation constraint prevents the promotion.
     Constraint,
+    /// The promotion needs a ticket that this site does not hold, or holds in standby.
     Ticket,
+    /// The `target-role` is `Unpromoted`.
     TargetRole,
     /// `promoted-max` is 0.
     PromotedMax,
@@ -124,6 +135,7 @@ pub enum PromotionObstacle {
     Unmanaged,
     /// The score allows a promotion, but an action that must come first cannot run.
     Blocked,
+    /// Another score prevents the promotion.
     Other,
 }
 

@@ -81,6 +81,7 @@ impl Summary {
 pub struct LastChange {
     /// The time of the change, as text.
     pub at: Option<String>,
+    /// The time of the change.
     pub time: Option<Time>,
     /// The user who made the change.
     pub user: Option<String>,

@@ -5,8 +5,9 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The reason why an action is scheduled or blocked. It displays as the text used in the transition
-/// summary.
+/// The reason why an action is scheduled or blocked.
+///
+/// It displays as the text used in the transition summary.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ActionCause {
@@ -16,6 +17,7 @@ pub enum ActionCause {
     MultiplyActive,
     /// The resource's agent or parameters have changed.
     DefinitionChanged,
+    /// The partition has no quorum.
     NoQuorum,
     /// There is no quorum, and `no-quorum-policy` is `freeze`.
     QuorumFreeze,

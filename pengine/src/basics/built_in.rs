@@ -9,7 +9,7 @@ macro_rules! built_in {
         /// A cause of a score that is built into the scheduler.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
         pub enum BuiltIn {
-            $(#[serde(rename = $name)] $variant,)*
+            $(#[doc = $description] #[serde(rename = $name)] $variant,)*
         }
 
         impl BuiltIn {

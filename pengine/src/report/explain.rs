@@ -166,7 +166,7 @@ pub struct Promotion {
 pub struct Explanation {
     /// The resource id, including the instance number for a clone instance.
     pub resource: String,
-    /// The ids of the resource's ancestors, innermost first.
+    /// The ids of the groups, clones and bundles around the resource, innermost first.
     pub inside: Vec<String>,
     /// The resource's current role.
     pub role: String,
@@ -187,8 +187,7 @@ pub struct Explanation {
     /// The reason why the resource has no scheduled actions or no node, if that is the case.
     pub still: Option<InactionReason>,
     /// The actions of other resources that this resource's actions wait for. Filled only if the
-    /// caller asked about this resource by id, or asked about all resources while an operation is
-    /// pending.
+    /// request names a resource, or while an operation is pending.
     pub prerequisites: Vec<Prerequisite>,
     /// The resource's location rules that hold on no node.
     #[serde(skip)]

@@ -68,7 +68,7 @@ pub enum Cause {
     /// The node has too little free capacity.
     #[serde(rename = "built-in")]
     Capacity {
-        /// The name under which JSON lists this cause.
+        /// Always `not enough capacity`.
         name: &'static str,
         /// The kinds of capacity that the node lacks.
         shortages: Vec<Shortage>,

@@ -47,6 +47,7 @@ impl NodeKind {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[allow(clippy::struct_excessive_bools, reason = "they are independent facts of the status")]
 pub struct NodeStatus {
+    /// The ID of the node in the CIB.
     pub id: String,
     pub name: String,
     pub kind: NodeKind,
@@ -132,7 +133,8 @@ pub struct ResourceStatus {
     pub kind: ResourceKind,
     /// The agent as `CLASS:PROVIDER:TYPE`. Empty unless the resource is a primitive.
     pub agent: String,
-    /// The current role: `Stopped`, `Started`, `Unpromoted` or `Promoted`.
+    /// The current role: `Stopped`, `Started`, `Unpromoted` or `Promoted`. The status has `Unknown`
+    /// if the resource may run on an unreachable remote node.
     pub role: String,
     /// The `target-role` if it restricts the resource: `Stopped` or `Unpromoted`.
     pub target_role: Option<String>,

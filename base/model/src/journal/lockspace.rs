@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::NodeName;
@@ -12,14 +13,16 @@ use super::list_within;
 const NAMES_CHARS_MAX: usize = 120;
 
 /// A change of one or more lockspaces.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum LockspaceChange {
+    /// The nodes have joined.
     Joined,
+    /// The nodes have left.
     Left,
     /// The cluster has refused to let the node join.
     Refused,
-    /// Locking has stopped until the lost nodes are confirmed off.
+    /// Locking has stopped until the lost `nodes` are confirmed off.
     Paused,
     /// Locking has stopped on the nodes, because they have no quorum.
     NoQuorum,
@@ -27,6 +30,7 @@ pub enum LockspaceChange {
     Stalled,
     /// The node was removed after it was confirmed off.
     Expelled,
+    /// Locking has resumed after `pause_ms`.
     Resumed,
     /// A GFS2 file system has stopped working on the node after an error.
     Withdrawn,
@@ -43,7 +47,7 @@ impl LockspaceChange {
 }
 
 /// One fact about lockspaces. It lists all lockspaces to which the fact applies.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LockspaceEvent {
     pub change: LockspaceChange,
     pub lockspaces: Vec<String>,

@@ -2,20 +2,26 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A change between one node and the quorum device.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum DeviceEvent {
+    /// The node has connected to the device.
     Connected,
     /// A working connection has ended.
     Lost,
     /// An attempt to connect has failed for a new cause.
     Failed,
+    /// The device votes for the node's partition.
     Granted,
+    /// The device does not vote for the node's partition.
     Denied,
+    /// The heuristics have passed.
     HeuristicsPassed,
+    /// The heuristics have failed.
     HeuristicsFailed,
 }
 

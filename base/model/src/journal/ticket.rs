@@ -2,15 +2,20 @@
 
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A change of a ticket that the journal records. Renewals are not recorded.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TicketEvent {
+    /// The ticket was granted to this cluster.
     Granted,
+    /// The ticket was revoked.
     Revoked,
+    /// The ticket was put in standby.
     Standby,
+    /// The ticket was taken out of standby.
     Activated,
     /// The whole state of the ticket was deleted.
     CleanedUp,

@@ -41,7 +41,10 @@ pub enum DeviceFailure {
     /// The server lacks something that the settings need.
     Unsupported { feature: String },
     /// The server responded with an error.
-    Server { code: ServerError },
+    Server {
+        /// The error code of corosync-qnetd.
+        code: ServerError,
+    },
 }
 
 /// An error code of corosync-qnetd.

@@ -32,25 +32,31 @@ impl DeviceAlgorithm {
 /// The node whose partition wins if the quorum device finds two partitions equal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DeviceTieBreaker {
+    /// The node with the lowest ID.
     #[default]
     Lowest,
+    /// The node with the highest ID.
     Highest,
+    /// The node with this ID.
     Node(NodeId),
 }
 
 /// The `tls` setting of the quorum device.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum DeviceTls {
+    /// TLS is not used.
     Off,
     /// TLS is used if the other side offers it.
     #[default]
     On,
+    /// The node connects only with TLS.
     Required,
 }
 
 /// The times at which the heuristics run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum HeuristicsMode {
+    /// Never.
     #[default]
     Off,
     /// At each change of membership and each new connection.
@@ -94,9 +100,13 @@ pub struct FailedHeuristic {
 /// The way in which a command of the heuristics failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum HeuristicFailure {
+    /// The command exited with an error.
     Exited { code: i32 },
+    /// A signal ended the command.
     Killed { signal: i32 },
+    /// The command did not finish in time.
     TimedOut { timeout_ms: u64 },
+    /// The command could not be started.
     NotStarted { error: String },
 }
 
@@ -106,8 +116,9 @@ pub enum DeviceConnection {
     /// The first attempt is still running.
     #[default]
     Connecting,
+    /// The node is connected.
     Connected,
-    /// The last attempt failed or the connection was lost. [`DeviceStatus::failure`] has the cause.
+    /// The last attempt failed or the connection was lost. The field `failure` has the cause.
     Failed,
 }
 
@@ -143,9 +154,9 @@ pub struct DeviceStatus {
     pub outdated: bool,
     /// The vote on the current membership view, or `None` while the device decides.
     pub vote: Option<DeviceVote>,
-    /// The start of the current connection.
+    /// The start of the current connection, in milliseconds since the epoch.
     pub connected_since: Option<WallTime>,
-    /// The time of the device's last message.
+    /// The time of the device's last message, in milliseconds since the epoch.
     pub last_answer: Option<WallTime>,
     pub heuristics: HeuristicsStatus,
     /// The cause of the last failure. It is `None` while the node is connected.

@@ -22,8 +22,11 @@ use crate::{Result, Session};
 /// The state of an instance of booth, as this host sees it.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct BoothStatus {
+    /// The name of the instance.
     pub name: String,
+    /// The sites and arbitrators.
     pub members: Vec<MemberStatus>,
+    /// The problems of the instance.
     pub problems: Vec<Problem>,
     /// The output of `booth list` for the local member, or `None` if that member does not respond.
     #[serde(skip)]
@@ -38,6 +41,7 @@ pub struct BoothStatus {
 
 /// The state of a site or an arbitrator.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
+#[schemars(rename = "BoothMember")]
 pub struct MemberStatus {
     pub address: String,
     pub role: Role,
@@ -53,12 +57,14 @@ pub struct MemberStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(tag = "state", rename_all = "snake_case")]
 pub enum MemberState {
+    /// The member responds.
     Up {
         /// The holder of each ticket according to the member, or null for a ticket without one.
         holders: BTreeMap<String, Option<String>>,
     },
     /// The host refuses the connection.
     NotRunning,
+    /// The member does not respond.
     Unreachable,
     /// The member has another key than this host, or its clock is far off.
     WrongKey,

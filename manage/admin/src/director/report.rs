@@ -24,6 +24,7 @@ pub struct DirectorStatus {
     pub virtuals: Vec<String>,
     /// The node on which the director is active.
     pub node: Option<String>,
+    /// The real servers.
     pub servers: Vec<ServerStatus>,
     /// The error message, if the director's parameters are invalid.
     #[serde(rename = "trouble", skip_serializing_if = "Option::is_none")]
@@ -71,7 +72,9 @@ pub struct ServerStatus {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum ServerState {
+    /// The server passes its checks.
     Up,
+    /// The server fails its checks.
     Down,
     /// The server keeps its clients, and gets no new ones.
     Drained,

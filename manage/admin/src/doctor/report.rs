@@ -9,8 +9,9 @@ use status::time::Time;
 
 use crate::procedure::ProofStatus;
 
-/// The result of [`Session::doctor`](crate::Session::doctor). It is serialized to JSON as a list of
-/// findings.
+/// The findings of `pcs cluster doctor`, most severe first.
+///
+/// [`Session::doctor`](crate::Session::doctor) returns it.
 #[derive(Clone, Debug, PartialEq, Eq, JsonSchema)]
 #[schemars(with = "Vec<Finding<'static>>")]
 pub struct DoctorReport {
@@ -23,9 +24,11 @@ pub struct DoctorReport {
 /// A problem in the form in which `pcs cluster doctor` prints it.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Finding<'a> {
+    /// The same as `message`.
     pub text: &'a str,
-    /// The suggested fix as one line. The JSON output of earlier versions had only this field and
-    /// `text`.
+    /// The suggested fix as one line.
+    ///
+    /// The JSON output of earlier versions had only this field and `text`.
     pub remedy: String,
     pub kind: ProblemKind,
     pub severity: Severity,
@@ -35,8 +38,10 @@ pub struct Finding<'a> {
     pub time: Option<Time>,
     pub is_event: bool,
     pub reporters: &'a [String],
+    /// The suggested fix with its command, as in the `remedy` of a problem.
     pub remedy_details: Option<&'a Remedy>,
     /// For the kinds `not_proved` and `proved`, all nodes or services that the finding stands for.
+    /// Empty for other kinds.
     pub proofs: &'a [ProofStatus],
 }
 

@@ -11,6 +11,7 @@ use crate::history::Side;
 pub struct Decision {
     /// The node that ran the scheduler.
     pub node: String,
+    /// The time of the run.
     pub time: Time,
     /// The name of the input file on that node.
     pub file: String,
@@ -20,5 +21,6 @@ pub struct Decision {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct SideDecision {
     pub side: Side,
+    /// The last run of the scheduler on this side.
     pub decision: Decision,
 }

@@ -24,23 +24,24 @@ use super::decision::{Decision, SideDecision};
 use super::failure_output::FailureOutput;
 use crate::history::{self, Entry};
 
-/// The explanation of one resource or of all resources. It is printed with [`Self::lines`] or
-/// serialized as JSON.
+/// The explanation of one resource or of all resources.
+///
+/// It is printed with [`Self::lines`] or serialized as JSON.
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct ExplainReport {
     /// The resource that was requested, or `None` for all.
     pub id: Option<String>,
-    /// The saved scheduler input that this report explains, if the request selected one by time.
+    /// With `--at`, the saved run of the scheduler that this report explains.
     pub decision: Option<Decision>,
-    /// If the cluster was split at that time, the last decision of each side. The first one is
-    /// `decision`.
+    /// With `--at`, if the cluster was split at that time, the last decision of each side. The
+    /// first one is `decision`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sides: Vec<SideDecision>,
-    /// The hypothetical node states on which the explanation is based, if any.
+    /// The nodes of `--node-up` and `--node-down`, if one of these options was given.
     pub simulated: Option<Simulated>,
     /// `true` if access lists hide part of the CIB, so the explanation may be incomplete.
     pub is_filtered: bool,
-    /// The problems that affect the recovery or the safety of the resources.
+    /// The problems that prevent a simulated recovery, or make the resources unsafe.
     pub problems: Vec<Problem>,
     /// A summary over all instances, if the requested resource is a clone.
     pub clone: Option<CloneSummary>,
@@ -53,7 +54,8 @@ pub struct ExplainReport {
     pub fencing: Vec<PlannedAction>,
     /// The conditions that hold back the controller's actions on the resources.
     pub waiting: Vec<Wait>,
-    /// The events that led to the present state, oldest first. Only root can read them.
+    /// The events that led to the present state, oldest first. The text lists them under "Recent
+    /// events". Empty unless the user is root.
     pub history: Vec<Entry>,
     /// The CIB, or the part of it, that was explained.
     #[serde(skip)]
@@ -67,11 +69,13 @@ pub struct Simulated {
     pub nodes_down: Vec<String>,
 }
 
-/// The explanation of one primitive or clone instance.
+/// The explanation of one primitive or clone instance. The fields from `pending` on are filled only
+/// if the request names a resource.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResourceReport {
     /// A sentence or two on the resource's state and the reason for it.
     pub verdict: String,
+    /// The root cause of the state.
     pub cause: RootCause,
     /// The stopped resources that this one needs, nearest first. `cause` applies to the last one.
     pub depends_on: Vec<String>,
@@ -83,16 +87,22 @@ pub struct ResourceReport {
     /// output.
     #[serde(flatten)]
     pub explanation: Explanation,
+    /// The running operation.
     pub pending: Option<PendingOperation>,
-    /// The operation that brought the resource into its present state.
+    /// The start, stop, promotion or other operation that brought the resource into its present
+    /// state.
     pub last_change: Option<LastChange>,
+    /// The constraints that contribute to the scores, or would if their rules were in effect.
     pub constraints: Vec<ConstraintReport>,
+    /// The recorded failures on each node.
     pub failures: Vec<NodeFailures>,
     /// The output of the last failed operation on each node of `failures`. It is part of the
     /// history, which only root can read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_outputs: Vec<FailureOutput>,
+    /// The last result of each operation.
     pub operations: Vec<LastOperation>,
+    /// The recurring operations, such as monitors.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub recurring: Vec<Recurring>,
     /// The durations of the operations that do not recur.
@@ -107,6 +117,7 @@ pub struct LastChange {
     pub operation: String,
     pub node: String,
     pub time: Time,
+    /// The reason why the cluster ran the operation, if it is certain.
     pub cause: Option<history::Cause>,
 }
 
@@ -125,6 +136,7 @@ pub struct ConstraintReport {
     pub next_change_time: Option<Time>,
     /// The user who created or last changed the constraint, if the event history records it.
     pub user: Option<String>,
+    /// The time of that change.
     pub change_time: Option<Time>,
 }
 
@@ -133,8 +145,11 @@ pub struct ConstraintReport {
 pub struct Recurring {
     #[serde(flatten)]
     pub statistics: RecurringOperation,
+    /// The end of the last run.
     pub last_time: Option<Time>,
+    /// The start of the next run.
     pub next_time: Option<Time>,
+    /// The result of the last run, such as `ok`.
     pub last_result: Option<&'static str>,
 }
 

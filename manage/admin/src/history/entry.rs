@@ -56,12 +56,14 @@ pub struct Entry {
     line: String,
 }
 
-/// The reason why the cluster ran an operation.
+/// The reason why the cluster ran an operation. It has `by` and `number` if it is an event of the
+/// history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "EventCause")]
 pub struct Cause {
     /// A clause that follows "because", such as "root put ser3 in standby".
     pub text: String,
+    /// The time of the cause.
     pub time: Time,
     /// The user whose change or request was the cause.
     pub user: Option<String>,
@@ -74,13 +76,16 @@ pub struct Cause {
 /// A series of equal events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Repetition {
+    /// The number of events in the series.
     pub count: usize,
+    /// The time of the first event.
     pub first_time: Time,
 }
 
 /// One part of a split cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Side {
+    /// The members of this part.
     pub nodes: Vec<String>,
     pub has_quorum: bool,
 }
@@ -109,18 +114,40 @@ struct Header {
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "the type only describes the JSON of `Entry`")]
 struct EntryFields {
+    /// The kind of the event, which determines its further fields. Later versions add kinds.
     kind: String,
-    /// The time in milliseconds since 1970.
+    /// The same as `event_time`, in milliseconds since the epoch.
     time: i64,
+    /// The time of the event.
     event_time: Time,
+    /// The description for people.
     text: String,
+    /// The ID of the node that recorded the event.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    by: Option<u32>,
+    /// That node's number for the event.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    number: Option<u64>,
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    observer: Option<Observer>,
+    /// The numbers of the events of the same node that led to this one: the triggers of a plan, or
+    /// the plan of an operation.
+    #[schemars(skip_serializing_if = "Option::is_none")]
+    caused_by: Option<Vec<u64>>,
+    /// The event that led to an operation. Null if the cause is not certain, and in new events of
+    /// `systole events`.
     #[schemars(skip_serializing_if = "Option::is_none")]
     cause: Option<Cause>,
+    /// The series of equal events that ends with this one. Null in new events of `systole events`,
+    /// and wherever each event of a series is listed, as in the JSON of `pcs status history`.
     #[schemars(skip_serializing_if = "Option::is_none")]
     repetition: Option<Repetition>,
+    /// The part of a split cluster that saw the event. Null if the cluster was not split, and in
+    /// new events of `systole events`.
     #[schemars(skip_serializing_if = "Option::is_none")]
     side: Option<Side>,
-    /// Only for the kind `joined`: `false` if a member has merely reported to a new DC.
+    /// Only for the kind `joined` in the history: `false` if a member has merely reported to a new
+    /// DC.
     #[schemars(skip_serializing_if = "Option::is_none")]
     is_arrival: Option<bool>,
 }

@@ -1,14 +1,17 @@
 //! The result of an import, with its text and JSON views.
 
+use std::collections::BTreeSet;
+
 use import::{Plan, PlannedStep, Remark, Scope};
+use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
 
 use super::error::StepError;
 use super::selection::{SkipReason, SkippedStep};
 
 /// The result of an import.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, JsonSchema)]
+#[schemars(with = "ImportView")]
 pub struct ImportOutcome {
     /// The accepted import steps, and notes on lines of the input. Each refused step has such a
     /// note.
@@ -51,52 +54,113 @@ impl Applied {
     }
 }
 
-fn command(planned: &PlannedStep) -> Value {
-    json!({
-        "command": planned.command_line().to_string(),
-        "forms_cluster": planned.step.scope() == Scope::Hosts,
-        "is_for_whole_cluster": planned.step.scope() == Scope::Cluster,
-        "file": planned.place.file,
-        "line": planned.place.line,
-    })
+/// The result of an import.
+#[derive(Serialize, JsonSchema)]
+struct ImportView {
+    /// The accepted commands, in order.
+    commands: Vec<ImportCommand>,
+    /// The notes on lines of the input.
+    remarks: Vec<RemarkView>,
+    /// The shell variables that the commands need.
+    variables: BTreeSet<String>,
+    /// The commands that the trial refused. Each also has a remark.
+    refused: Vec<RefusedCommand>,
+    /// With `--apply`, the number of commands that were applied to the configuration.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    applied: Option<usize>,
+    /// With `--apply`, the commands that were left out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    skipped: Option<Vec<SkippedCommand>>,
 }
 
-fn remark(remark: &Remark) -> Value {
-    json!({
-        "kind": remark.kind.name(),
-        "file": remark.place.file,
-        "line": remark.place.line,
-        "text": remark.text,
-    })
+/// A command that an import has made of its input.
+#[derive(Serialize, JsonSchema)]
+struct ImportCommand {
+    /// The shell line. A variable stands for each secret.
+    command: String,
+    /// `true` if the command authenticates hosts, or sets up or starts the cluster.
+    forms_cluster: bool,
+    /// `true` if the command sets properties or defaults.
+    is_for_whole_cluster: bool,
+    /// The input file that the command comes from.
+    file: String,
+    /// The line in that file, or 0 for the whole file.
+    line: usize,
 }
 
-/// Returns the JSON object for an import command that is not run, including the reason.
-fn left_out(planned: &PlannedStep, reason: &str) -> Value {
-    let mut value = command(planned);
-    value["reason"] = reason.into();
-    value
+/// A command that was refused when it was tried on a copy of the configuration.
+#[derive(Serialize, JsonSchema)]
+struct RefusedCommand {
+    #[serde(flatten)]
+    command: ImportCommand,
+    /// The error, with secrets masked.
+    reason: String,
+}
+
+/// A command that `--apply` has left out.
+#[derive(Serialize, JsonSchema)]
+struct SkippedCommand {
+    #[serde(flatten)]
+    command: ImportCommand,
+    /// The reason, as a sentence.
+    reason: String,
+    /// `own-settings` if the command sets a cluster-wide option, and the cluster has resources or
+    /// its own value. `unknown-node` if the cluster does not have the node. `no-connection-sync` if
+    /// the kernel cannot synchronise the connections of a load balancer.
+    kind: &'static str,
+}
+
+#[derive(Serialize, JsonSchema)]
+struct RemarkView {
+    /// `unread`, `todo`, `not-taken-over`, `corrected`, `differs` or `guessed-format`.
+    kind: &'static str,
+    /// The input file.
+    file: String,
+    /// The line in that file, or 0 for the whole file.
+    line: usize,
+    /// The message.
+    text: String,
+}
+
+fn command(planned: &PlannedStep) -> ImportCommand {
+    ImportCommand {
+        command: planned.command_line().to_string(),
+        forms_cluster: planned.step.scope() == Scope::Hosts,
+        is_for_whole_cluster: planned.step.scope() == Scope::Cluster,
+        file: planned.place.file.clone(),
+        line: planned.place.line,
+    }
+}
+
+fn remark(remark: &Remark) -> RemarkView {
+    RemarkView {
+        kind: remark.kind.name(),
+        file: remark.place.file.clone(),
+        line: remark.place.line,
+        text: remark.text.clone(),
+    }
+}
+
+fn refused(Refusal { step, error }: &Refusal) -> RefusedCommand {
+    let reason = step.command_line().mask(&error.with_advice());
+    RefusedCommand { command: command(step), reason }
+}
+
+fn skipped(SkippedStep { step, reason }: &SkippedStep) -> SkippedCommand {
+    SkippedCommand { command: command(step), reason: reason.text(), kind: reason.name() }
 }
 
 impl Serialize for ImportOutcome {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let refused = self.refusals.iter().map(|Refusal { step, error }| {
-            left_out(step, &step.command_line().mask(&error.with_advice()))
-        });
-        let mut value = json!({
-            "commands": self.plan.steps.iter().map(command).collect::<Vec<_>>(),
-            "remarks": self.plan.remarks.iter().map(remark).collect::<Vec<_>>(),
-            "variables": self.plan.variables(),
-            "refused": refused.collect::<Vec<_>>(),
-        });
-        if let Some(applied) = &self.applied {
-            let skipped = applied.skipped.iter().map(|SkippedStep { step, reason }| {
-                let mut value = left_out(step, &reason.text());
-                value["kind"] = reason.name().into();
-                value
-            });
-            value["applied"] = applied.steps.into();
-            value["skipped"] = skipped.collect();
-        }
-        value.serialize(serializer)
+        let applied = self.applied.as_ref();
+        let view = ImportView {
+            commands: self.plan.steps.iter().map(command).collect(),
+            remarks: self.plan.remarks.iter().map(remark).collect(),
+            variables: self.plan.variables(),
+            refused: self.refusals.iter().map(refused).collect(),
+            applied: applied.map(|applied| applied.steps),
+            skipped: applied.map(|applied| applied.skipped.iter().map(skipped).collect()),
+        };
+        view.serialize(serializer)
     }
 }

@@ -35,15 +35,20 @@ use crate::{ConfigVersion, Error, Result, Session};
 pub struct Plan {
     /// `true` if no step would change the configuration or make the cluster act.
     pub nothing_to_do: bool,
-    /// The version of the configuration that the plan is based on, for [`Session::require_version`].
-    /// `None` if the operation does not read the CIB.
+    /// The version of the configuration that the plan is based on, for `--if-version`. `None` if
+    /// the operation does not read the CIB.
+    ///
+    /// See [`Session::require_version`].
     pub version: Option<ConfigVersion>,
-    /// A digest of the actions of all steps. It changes if the same request would start, stop, move,
-    /// promote or fence something else, for example because a node was lost.
+    /// A digest of the actions of all steps, for `--if-plan`. It changes if the same request would
+    /// start, stop, move, promote or fence something else, for example because a node was lost. See
+    /// docs/plan-and-apply.md#apply-exactly-what-you-planned.
     pub fingerprint: String,
     /// The predicted steps. A new step begins each time the operation has waited for the cluster.
     pub steps: Vec<Stage>,
-    /// The steps on hosts, such as writing corosync.conf.
+    /// The steps on hosts, as for `pcs cluster setup`, `pcs cluster node add` and the commands that
+    /// change corosync.conf. Each step is a line of text, followed by the indented lines that it
+    /// adds to a file (`+`) or removes (`-`).
     #[serde(skip_serializing_if = "Vec::is_empty", serialize_with = "host_step::serialize")]
     #[schemars(with = "Vec<String>")]
     pub hosts: Vec<HostStep>,

@@ -40,7 +40,7 @@ impl Ability {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ProofState {
-    /// No drill has proved the ability, or a later drill has disproved it.
+    /// No drill has proved the ability, or a later drill has failed at it.
     Unproved,
     /// The configuration on which the ability depends has changed since the proof.
     Outdated,

@@ -25,55 +25,84 @@ use super::value::{ClusterState, ClusterStatus, Service};
 #[schemars(rename = "ClusterStatus")]
 pub struct StatusView<'a> {
     cluster_name: &'a str,
+    /// The moment of this status.
     time: Time,
+    /// All problems, most urgent first.
     problems: &'a [Problem],
+    /// The problems grouped by their fault, most urgent first.
     incidents: Vec<Incident>,
+    /// The lines under `WARNINGS:` in the text.
     warnings: &'a [String],
+    /// The state of the cluster according to the CIB.
     status: StateView<'a>,
+    /// The failed operations, except probes that report missing software or an invalid parameter.
     failed_actions: Vec<FailedActionView>,
+    /// The fail count of each operation on each node.
     failcounts: Vec<FailCountView>,
+    /// The fencing history, oldest first.
     fencings: Vec<FencingView<'a>>,
+    /// The tickets that have a state, or that a constraint names.
     tickets: &'a [Ticket],
+    /// The lockspaces of shared storage.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     lockspaces: &'a [Lockspace],
+    /// The remote nodes, guest nodes and bundle nodes, with their connections.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     remote_nodes: Vec<RemoteNode>,
+    /// This node's connection to the quorum device, if the cluster has one.
     quorum_device: Option<&'a DeviceStatus>,
+    /// The daemons of this host.
     services: &'a [Service],
+    /// The view of this node's daemon, or `None` with `-f`.
     live: Option<LiveView<'a>>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct StateView<'a> {
+    /// The DC, quorum and counts.
     summary: &'a Summary,
+    /// The nodes of all kinds.
     nodes: &'a [NodeStatus],
+    /// The top-level resources, each with its descendants.
     resources: &'a [ResourceStatus],
 }
 
+/// An operation that has failed.
 #[derive(Debug, Serialize, JsonSchema)]
 struct FailedActionView {
     #[serde(flatten)]
     action: FailedAction,
+    /// The time of the failure.
     time: Option<Time>,
+    /// The time at which the operation began.
     start_time: Option<Time>,
+    /// The meaning of `result`, such as `not running`.
     result_text: &'static str,
+    /// The meaning of `status`, such as `Timed Out`.
     status_text: &'static str,
 }
 
+/// The fail count of an operation on a node.
 #[derive(Debug, Serialize, JsonSchema)]
 struct FailCountView {
     #[serde(flatten)]
     count: FailCount,
+    /// The time of the last failure.
     last_time: Option<Time>,
+    /// The resource's `migration-threshold`.
     threshold: Option<i64>,
 }
 
+/// An entry in the fencing history, as the status lists it.
 #[derive(Debug, Serialize, JsonSchema)]
 struct FencingView<'a> {
     #[serde(flatten)]
     fencing: &'a Fencing,
+    /// The time of the request, in whole seconds.
     start_time: Time,
+    /// The time of the result, in whole seconds.
     end_time: Option<Time>,
+    /// For a failed fencing that is over, the reason why it no longer blocks recovery.
     resolution: Option<Resolution>,
 }
 
@@ -82,6 +111,7 @@ struct FencingView<'a> {
 struct LiveView<'a> {
     #[serde(flatten)]
     info: &'a LiveInfo,
+    /// All nodes in corosync.conf, sorted by ID.
     nodes: Vec<MemberView<'a>>,
 }
 
@@ -90,9 +120,11 @@ struct LiveView<'a> {
 pub struct MemberView<'a> {
     #[serde(flatten)]
     node: &'a LiveNode,
+    /// The number of votes that the node announces, or else the number in corosync.conf.
     votes: Option<u32>,
     /// `true` for the node that responds.
     local: bool,
+    /// The time of the departure in `away`.
     away_time: Option<Time>,
 }
 

@@ -21,12 +21,13 @@ pub struct ResourceFilter {
     pub active_only: bool,
 }
 
-/// The resources that match a filter: the top-level ones, or those with the requested ID. A
-/// resource in a clone or bundle has an entry for each instance.
+/// The top-level resources, or the resource with the requested ID, which may be a member of a
+/// group. A resource in a clone or bundle has an entry for each instance.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct ResourceList<'a> {
+    /// The state of each resource.
     pub resources: Vec<&'a ResourceStatus>,
-    /// The fencing levels, if the filter selects all fence devices.
+    /// The fencing levels, for `pcs stonith status` without a filter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub fencing_levels: Option<Levels>,
     /// The status of `resources`, formatted as lines of text.

@@ -89,6 +89,7 @@ impl ClusterStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Service {
     pub name: String,
+    /// `true` if the service runs.
     pub active: bool,
     /// `true` if the service starts at boot, or `None` if pcsd did not respond.
     pub enabled: Option<bool>,

@@ -3,11 +3,12 @@
 use std::str::FromStr;
 
 use model::interval::{Interval, NotAnInterval};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use status::time::Time;
 
 /// A valid token that a host has issued, without its secret.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TokenInfo {
     /// The first digits of the token's hash.
     pub id: String,

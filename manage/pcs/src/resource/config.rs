@@ -24,6 +24,7 @@ pub struct Resources {
     pub secrets: BTreeMap<(String, String), String>,
 }
 
+/// The settings of a primitive resource or a fence device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct PrimitiveView {
     pub id: String,
@@ -57,6 +58,7 @@ pub struct OperationView {
     pub instance_attributes: Vec<SetView>,
 }
 
+/// The settings of a clone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct CloneView {
     pub id: String,
@@ -67,6 +69,7 @@ pub struct CloneView {
     pub instance_attributes: Vec<SetView>,
 }
 
+/// The settings of a group.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct GroupView {
     pub id: String,
@@ -77,6 +80,7 @@ pub struct GroupView {
     pub instance_attributes: Vec<SetView>,
 }
 
+/// The settings of a bundle.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct BundleView {
     pub id: String,

@@ -31,6 +31,7 @@ pub struct Lockspace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum LockspaceState {
+    /// Locking works.
     Running,
     /// Locking has stopped for a moment, as it does for each mount and unmount.
     Changing,
@@ -61,6 +62,7 @@ pub struct LockspaceMember {
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "LockspaceMemberState")]
 pub enum MemberState {
+    /// The node takes part in locking.
     Running,
     /// The node's request to join is not in the replicated log yet.
     Joining,

@@ -17,6 +17,7 @@ use crate::time::Time;
 /// A condition or a recent event that an administrator should know about.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Problem {
+    /// The kind of the problem.
     pub kind: ProblemKind,
     pub severity: Severity,
     pub subject: Subject,
@@ -24,7 +25,9 @@ pub struct Problem {
     pub message: Text,
     /// The beginning of the condition or the time of the event, if it is known.
     pub time: Option<Time>,
-    /// `true` for an event that may be over, `false` for a condition that still holds.
+    /// `true` for an event that may be over, `false` for a condition that still holds. A condition
+    /// that a node reports disappears within a few seconds of its end. An event stays for ten
+    /// minutes, unless its kind says otherwise.
     pub is_event: bool,
     /// The nodes that have observed the problem. Empty if it is derived from the CIB.
     pub reporters: Vec<String>,
@@ -80,7 +83,7 @@ impl Subject {
 /// cause instead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Remedy {
-    /// An instruction without a full stop, such as "Start the cluster there".
+    /// An instruction for people without a full stop, such as "Start the cluster there".
     pub advice: String,
     /// The program and its arguments, without placeholders. Empty if only a person can act.
     pub command: Vec<String>,

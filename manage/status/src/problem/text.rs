@@ -39,9 +39,9 @@ macro_rules! text {
 /// A message for people. Programs use its objects, never its wording.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Text {
-    /// The description for people, without the remedy.
+    /// The description for people, without the remedy. Its wording can change.
     message: String,
-    /// The objects that the message names. Absent if an earlier version has reported the problem.
+    /// The objects that the message names. Absent if a node with 0.1.0 reports the problem.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     objects: Option<BTreeSet<NamedObject>>,
     /// The parts of the message that come from elsewhere, such as paths and the errors of agents.

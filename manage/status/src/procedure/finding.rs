@@ -3,41 +3,52 @@
 use std::fmt;
 
 use model::Interval;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::run::Operation;
 
 /// A condition for which a run waits.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "for", rename_all = "snake_case")]
 pub enum Awaited {
+    /// The cluster has nothing left to do.
     Idle,
+    /// The cluster on the node has stopped.
     Stop { node: String },
+    /// The pcsd of the node responds after a boot.
     Boot { node: String },
+    /// The node has joined the cluster.
     Join { node: String },
+    /// The replicas of the service are ready for a promotion.
     Replicas { service: String },
 }
 
-/// An obstacle, a surprise or an observation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// An obstacle, a surprise or an observation of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
+#[schemars(rename = "RunFinding")]
 pub enum Finding {
-    // The following kinds prevent a step.
     /// The status shows this problem.
+    #[schemars(extend("x-group" = "Findings that prevent a step"))]
     Unhealthy {
         problem: String,
     },
+    /// The node is not online.
     NodeAbsent {
         node: String,
     },
-    /// This node is in maintenance, or else the whole cluster.
+    /// A node or the whole cluster is in maintenance.
     Maintenance {
+        /// The node, or `None` for the whole cluster.
         node: Option<String>,
     },
+    /// The other nodes would have no quorum without the node.
     QuorumLoss {
         node: String,
     },
-    /// The step would leave these resources stopped or without a promoted instance.
+    /// No other node can take over these resources, so the step would leave them stopped or without
+    /// a promoted instance.
     LastCopy {
         node: String,
         resources: Vec<String>,
@@ -47,7 +58,8 @@ pub enum Finding {
         node: String,
         resources: Vec<String>,
     },
-    /// A node without resources still uses lockspaces, so its stop would get it fenced.
+    /// The emptied node still uses shared storage that no resource controls, so its stop would get
+    /// it fenced.
     LockspacesKept {
         node: String,
         lockspaces: Vec<String>,
@@ -56,28 +68,35 @@ pub enum Finding {
     PlanChanged {
         services: Vec<String>,
     },
+    /// The pcsd of the node cannot be used.
     HostUnreachable {
         node: String,
         reason: String,
     },
+    /// The hook cannot run on the node.
     HookUnavailable {
         node: String,
         hook: String,
+        /// The error, or `None` if the hook does not exist.
         reason: Option<String>,
     },
+    /// The host has neither systemd nor a program `reboot`.
     CannotReboot {
         node: String,
     },
 
-    // The following kinds stop a run during a step.
+    /// An agent has failed.
+    #[schemars(extend("x-group" = "Findings that stop a run during a step"))]
     OperationFailed {
         operation: Operation,
         reason: String,
     },
+    /// The service does not move to the node.
     NotMoved {
         service: String,
         node: String,
     },
+    /// No node has taken over these resources.
     ServiceDown {
         resources: Vec<String>,
     },
@@ -85,6 +104,7 @@ pub enum Finding {
     NodeLost {
         node: String,
     },
+    /// The node could not be fenced.
     FencingFailed {
         node: String,
         reason: String,
@@ -94,15 +114,18 @@ pub enum Finding {
         node: String,
         others: Vec<String>,
     },
-    /// A fencing was confirmed, but the host still has its boot ID.
+    /// The fencing was reported as done, but the host has kept running: it still has its boot ID.
     NotRebooted {
         node: String,
     },
+    /// The hook has failed on the node.
     HookFailed {
         node: String,
         hook: String,
         reason: String,
+        /// The end of what the hook printed.
         output: String,
+        /// The file on the node that has the whole output.
         log: String,
     },
     /// The cluster or a host has refused a request of the run.
@@ -123,29 +146,34 @@ pub enum Finding {
     LeftInStandby {
         node: String,
     },
-    /// The checking command fails after the step. `node` is the node that the step was about.
+    /// The command of `--check` still fails after the step. `node` is the node that the step was
+    /// about.
     CheckFailed {
         node: String,
         reason: String,
     },
-    /// The process that runs the checking command has not reported.
+    /// The `pcs` command that runs the check on the node has ended, or has not reported.
     CheckerLost {
         node: String,
     },
+    /// A wait has reached its time limit.
     TimedOut {
         awaited: Awaited,
         limit_ms: u64,
     },
 
-    // The following kinds are only reported.
+    /// The operation came near its timeout.
+    #[schemars(extend("x-group" = "Findings that are only reported"))]
     NearTimeout {
         operation: Operation,
         duration_ms: u64,
         timeout_ms: u64,
     },
+    /// The operation was not in the plan.
     Unplanned {
         operation: Operation,
     },
+    /// The operation was planned, and did not happen.
     Omitted {
         operation: Operation,
     },

@@ -6,6 +6,7 @@
 
 pub mod finding;
 pub mod holds;
+pub mod json;
 pub mod ledger;
 pub mod proofs;
 pub mod report;

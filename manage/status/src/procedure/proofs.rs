@@ -1,13 +1,14 @@
 //! The times at which a drill last proved the fencing of a node or the failover of a service.
 
 use cib::Element;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::holds;
 use crate::time::Time;
 
 /// An ability that a drill can prove.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "ability", content = "name", rename_all = "snake_case")]
 pub enum Proved {
     /// The fencing of this node takes it down, and no other node.

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use model::Interval;
-use serde_json::{Value, json};
 
 use super::finding::Finding;
 use super::run::{
@@ -234,31 +233,6 @@ impl Run {
             _ => {}
         }
         lines
-    }
-
-    /// Returns the report for scripts. Unlike the stored form, it has no internal progress.
-    pub fn to_json(&self) -> Value {
-        let described = |finding: &Finding| {
-            let mut value = json!(finding);
-            value["text"] = finding.to_string().into();
-            value
-        };
-        let outage =
-            |(service, (ms, step))| json!({ "service": service, "outage_ms": ms, "step": step });
-        let is_unfinished = self.state != State::Done;
-        json!({
-            "kind": self.plan.kind, "number": self.number, "user": self.user, "state": self.state,
-            "start_time": self.start_time, "end_time": self.end_time,
-            "reboot": self.plan.settings.reboot, "hook": self.plan.settings.hook,
-            "step": is_unfinished.then_some(self.position.step + 1),
-            "phase": self.state.is_active().then_some(self.position.phase),
-            "standby": self.position.holds.standby,
-            "steps": self.plan.steps,
-            "outages": self.longest_outages().into_iter().map(outage).collect::<Vec<_>>(),
-            "findings": self.findings().map(described).collect::<Vec<_>>(),
-            "surprise": self.surprise.as_ref().map(described),
-            "left": self.left,
-        })
     }
 
     /// Returns the problem by which the status shows an active or stopped run.

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::finding::Finding;
@@ -11,8 +12,9 @@ use super::proofs::Proved;
 use crate::time::Time;
 
 /// The kind of a procedure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(rename = "RunKind")]
 pub enum Kind {
     Drill,
     RollingRestart,
@@ -38,8 +40,9 @@ impl fmt::Display for Kind {
 }
 
 /// The disturbance of one step.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "task", rename_all = "snake_case")]
+#[schemars(rename = "StepTask")]
 pub enum Task {
     /// Moves a service, or its promoted role, to `node`. `home` is the node on which it began.
     Move { service: String, node: String, home: String },
@@ -73,8 +76,10 @@ pub struct Settings {
 }
 
 /// An operation that changes the state of a resource.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "RunOperation")]
 pub struct Operation {
+    /// The action, such as `start`.
     pub action: String,
     /// The ID of the primitive, without an instance number.
     pub resource: String,
@@ -88,7 +93,7 @@ impl fmt::Display for Operation {
 }
 
 /// An operation that has run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TimedOperation {
     #[serde(flatten)]
     pub operation: Operation,
@@ -96,7 +101,7 @@ pub struct TimedOperation {
 }
 
 /// The expected outage of a service, from the durations of past operations.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Estimate {
     pub service: String,
     pub outage_ms: u64,
@@ -108,7 +113,7 @@ pub struct Estimate {
 }
 
 /// The longest time for which a service did not run during a step.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Outage {
     pub service: String,
     pub outage_ms: u64,
@@ -121,15 +126,15 @@ pub struct Outage {
 }
 
 /// One step of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Step {
     #[serde(flatten)]
     pub task: Task,
-    /// The services that the step interrupts.
+    /// The services that the step interrupts, with their expected outages.
     pub expected: Vec<Estimate>,
     /// The abilities that are proved once this step and all before it have succeeded.
     pub proves: Vec<Proved>,
-    /// The result of the last attempt.
+    /// The result of the last attempt. `None` in a plan, and until the step has ended.
     pub result: Option<StepResult>,
 }
 
@@ -143,16 +148,20 @@ pub struct CheckResult {
 }
 
 /// The measurements and findings of a step.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StepResult {
+    /// `false` if the step was interrupted.
     pub is_done: bool,
     pub duration_ms: u64,
+    /// The longest measured outage of each service.
     pub outages: Vec<Outage>,
-    /// The longest outage that the checking command has seen.
+    /// The longest time for which the command of `--check` failed.
     pub client_outage_ms: Option<u64>,
+    /// The slowest operation.
     pub slowest: Option<TimedOperation>,
     /// The time from the request of a fencing until its confirmation.
     pub fencing_ms: Option<u64>,
+    /// The findings of the step.
     pub findings: Vec<Finding>,
 }
 
@@ -166,17 +175,21 @@ pub struct Plan {
 }
 
 /// The state of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(rename = "RunState")]
 pub enum State {
+    /// The run is in progress.
     Running,
     /// A surprise has ended the run, which now brings the node or the service of its step back.
     Stopping,
     /// The run can be resumed or aborted.
     Stopped,
-    /// Like `Stopping`, at the request of a user.
+    /// A user has ended the run, which now brings the node or the service of its step back.
     Aborting,
+    /// A user has ended the run.
     Aborted,
+    /// All steps have succeeded.
     Done,
 }
 
@@ -188,17 +201,20 @@ impl State {
 }
 
 /// The phases of a step, in their order. A task skips those that it does not need.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
+#[schemars(rename = "StepPhase")]
 pub enum Phase {
     /// Waits until the cluster is healthy and idle, and plans the step again.
     #[default]
     Check,
     /// Moves the service, or empties the node.
     Move,
+    /// Runs the hook on the emptied node.
     Hook,
     /// Stops the cluster software.
     Stop,
+    /// Reboots the host.
     Reboot,
     /// Waits for the result of the fencing.
     Fence,
@@ -208,9 +224,9 @@ pub enum Phase {
     Start,
     /// Lets resources return, and waits until the replicas can be promoted.
     Return,
-    /// Waits for the checking command.
+    /// Waits for the command of `--check`.
     Verify,
-    /// Removes the holds of an interrupted step.
+    /// Removes the constraint or the standby of an interrupted step.
     Undo,
 }
 
@@ -245,7 +261,7 @@ pub struct Position {
 }
 
 /// The state in which a run has left the cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Left {
     /// The cluster nodes that are not online.
     pub absent: Vec<String>,

@@ -31,6 +31,7 @@ pub struct RemoteNode {
     /// The name of the node, which is also the ID of its connection resource.
     pub name: String,
     pub kind: RemoteKind,
+    /// The state of the node and its connection.
     pub state: RemoteState,
     /// The time at which the node joined or left, if it is known.
     pub since: Option<Time>,
@@ -68,7 +69,7 @@ enum Obstacle {
     Operator,
 }
 
-/// The kind of a [`RemoteNode`].
+/// The kind of a remote node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RemoteKind {
@@ -80,10 +81,12 @@ pub enum RemoteKind {
     Bundle,
 }
 
-/// The state of a [`RemoteNode`]. Standby and maintenance are independent of it.
+/// The state of a remote node. Standby and maintenance are independent of it. See
+/// docs/remote-nodes.md#see-their-state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RemoteState {
+    /// The node is connected.
     Online,
     /// The node is connected, and its resources are being stopped.
     Leaving,
@@ -103,7 +106,7 @@ pub enum RemoteState {
     Offline,
 }
 
-/// A failure of the connection to a [`RemoteNode`].
+/// A failure of the connection to a remote node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct ConnectionFailure {
     /// The cluster node on which the connection has failed.

@@ -28,7 +28,8 @@ pub enum TicketState {
     Expired,
     /// This site does not hold the ticket, and knows no holder.
     Revoked,
-    /// A move between Pacemaker and Systole has saved a grant, which is not restored yet.
+    /// A move between Pacemaker and Systole has saved a grant, which is not restored yet. See
+    /// docs/moving.md.
     Saved,
 }
 
@@ -55,6 +56,7 @@ pub struct Ticket {
     pub standby: bool,
     /// The time at which the ticket was last granted, in seconds since the epoch.
     pub last_granted: Option<i64>,
+    /// The time at which the ticket was last granted.
     pub granted_time: Option<Time>,
     pub holder: Option<Holder>,
     /// The time at which the ticket expires or has expired, or `None` if it has no such time.

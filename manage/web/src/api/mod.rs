@@ -3,6 +3,8 @@
 mod changes;
 mod endpoint;
 #[cfg(test)]
+mod json_page;
+#[cfg(test)]
 mod openapi;
 mod query;
 mod reads;

@@ -1,6 +1,6 @@
 //! Generates the OpenAPI document from the table of routes.
 //!
-//! `BLESS=1 cargo test -p web openapi` writes manage/web/openapi.json, which the worker serves.
+//! `BLESS=1 cargo test -p web generated` writes manage/web/openapi.json, which the worker serves.
 
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
@@ -204,7 +204,7 @@ fn format(value: &Value, depth: usize) -> String {
 }
 
 #[test]
-fn the_openapi_document_is_current() {
+fn the_generated_openapi_document_is_current() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
     let text = format(&document(), 0) + "\n";
     if std::env::var_os("BLESS").is_some() {
@@ -212,7 +212,7 @@ fn the_openapi_document_is_current() {
     }
     let stored = std::fs::read_to_string(path).unwrap();
     let difference = text.lines().zip(stored.lines()).find(|(new, old)| new != old);
-    assert!(text == stored, "run `BLESS=1 cargo test -p web openapi`: {difference:#?}");
+    assert!(text == stored, "run `BLESS=1 cargo test -p web generated`: {difference:#?}");
 }
 
 #[test]
