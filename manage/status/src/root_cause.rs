@@ -25,29 +25,20 @@ pub enum RootCause {
     /// The resource runs on its best node, and no location constraint favours that node.
     InPlace,
     /// Location constraints decide the resource's node, or exclude all nodes.
-    Location {
-        constraints: Vec<String>,
-    },
+    Location { constraints: Vec<String> },
     /// The cluster is about to act on the resource. The planned action carries the reason.
     Planned,
     /// An operation of the resource is running.
     OperationRunning,
     /// Operations of other resources must finish first.
-    AwaitsOperations {
-        operations: Vec<Prerequisite>,
-    },
+    AwaitsOperations { operations: Vec<Prerequisite> },
     /// The resource may still run on a node that must be fenced, or follows a resource that may.
-    AwaitsFencing {
-        node: String,
-    },
+    AwaitsFencing { node: String },
     /// An action that must come first cannot run.
     AwaitsBlockedAction,
     /// A clone has no promoted instance, and the resource either depends on that clone or is part
     /// of it.
-    NotPromoted {
-        clone: String,
-        obstacle: PromotionObstacle,
-    },
+    NotPromoted { clone: String, obstacle: PromotionObstacle },
     /// An order constraint needs more instances of a clone than can run.
     CloneMin {
         clone: String,
@@ -61,22 +52,14 @@ pub enum RootCause {
     /// actions are listed.
     Hidden,
     /// This partition has no quorum, and the absent nodes may form a partition that has quorum.
-    NoQuorum {
-        absent: Vec<String>,
-    },
+    NoQuorum { absent: Vec<String> },
     /// The partition has no quorum, because all absent nodes were stopped.
-    NodesStopped {
-        nodes: Vec<String>,
-    },
+    NodesStopped { nodes: Vec<String> },
     /// The nodes that could run the resource are offline, in standby, in maintenance or otherwise
     /// unavailable.
-    NodesUnavailable {
-        nodes: Vec<String>,
-    },
+    NodesUnavailable { nodes: Vec<String> },
     /// Order constraints make the resource wait for itself.
-    OrderCycle {
-        constraints: Vec<String>,
-    },
+    OrderCycle { constraints: Vec<String> },
     /// An operation has failed.
     Failure,
     /// The resource keeps failing and being restarted on a node.
@@ -93,22 +76,15 @@ pub enum RootCause {
     /// the reason.
     NoNode,
     /// The resource or its ancestor `by` has `target-role=Stopped`.
-    Disabled {
-        by: String,
-    },
+    Disabled { by: String },
     /// The resource needs a ticket that this site does not hold, or holds in standby.
-    Ticket {
-        ticket: String,
-        state: TicketState,
-    },
+    Ticket { ticket: String, state: TicketState },
     /// `stop-all-resources` is set.
     StopAllResources,
     /// Fencing is enabled, and no fence device is configured.
     NoFenceDevice,
     /// The resource was left running when the cluster was stopped on `node`.
-    LeftRunning {
-        node: String,
-    },
+    LeftRunning { node: String },
     /// The resource has `is-managed=false`.
     Unmanaged,
     /// The cluster, the resource or its node is in maintenance.

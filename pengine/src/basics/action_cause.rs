@@ -28,13 +28,9 @@ pub enum ActionCause {
     /// Another action prevents a live migration.
     Unmigratable(OtherAction),
     /// The resource is colocated with a resource that cannot start or be promoted.
-    Colocation {
-        with: String,
-    },
+    Colocation { with: String },
     /// A free-text reason, used for fencing and for clearing a fail count.
-    Other {
-        text: String,
-    },
+    Other { text: String },
 }
 
 /// An action that affects another one through an ordering.

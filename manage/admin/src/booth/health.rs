@@ -69,9 +69,7 @@ pub enum MemberState {
     /// The member has another key than this host, or its clock is far off.
     WrongKey,
     /// The request has failed for another reason, such as a malformed response.
-    Failed {
-        reason: String,
-    },
+    Failed { reason: String },
 }
 
 /// The counters that `booth peers` shows for one member.

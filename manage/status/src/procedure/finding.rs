@@ -31,48 +31,28 @@ pub enum Awaited {
 pub enum Finding {
     /// The status shows this problem.
     #[schemars(extend("x-group" = "Findings that prevent a step"))]
-    Unhealthy {
-        problem: String,
-    },
+    Unhealthy { problem: String },
     /// The node is not online.
-    NodeAbsent {
-        node: String,
-    },
+    NodeAbsent { node: String },
     /// A node or the whole cluster is in maintenance.
     Maintenance {
         /// The node, or `None` for the whole cluster.
         node: Option<String>,
     },
     /// The other nodes would have no quorum without the node.
-    QuorumLoss {
-        node: String,
-    },
+    QuorumLoss { node: String },
     /// No other node can take over these resources, so the step would leave them stopped or without
     /// a promoted instance.
-    LastCopy {
-        node: String,
-        resources: Vec<String>,
-    },
+    LastCopy { node: String, resources: Vec<String> },
     /// These resources do not leave the node, for example because they are unmanaged.
-    NotEmptied {
-        node: String,
-        resources: Vec<String>,
-    },
+    NotEmptied { node: String, resources: Vec<String> },
     /// The emptied node still uses shared storage that no resource controls, so its stop would get
     /// it fenced.
-    LockspacesKept {
-        node: String,
-        lockspaces: Vec<String>,
-    },
+    LockspacesKept { node: String, lockspaces: Vec<String> },
     /// The step would interrupt services that its plan has not shown.
-    PlanChanged {
-        services: Vec<String>,
-    },
+    PlanChanged { services: Vec<String> },
     /// The pcsd of the node cannot be used.
-    HostUnreachable {
-        node: String,
-        reason: String,
-    },
+    HostUnreachable { node: String, reason: String },
     /// The hook cannot run on the node.
     HookUnavailable {
         node: String,
@@ -81,43 +61,23 @@ pub enum Finding {
         reason: Option<String>,
     },
     /// The host has neither systemd nor a program `reboot`.
-    CannotReboot {
-        node: String,
-    },
+    CannotReboot { node: String },
 
     /// An agent has failed.
     #[schemars(extend("x-group" = "Findings that stop a run during a step"))]
-    OperationFailed {
-        operation: Operation,
-        reason: String,
-    },
+    OperationFailed { operation: Operation, reason: String },
     /// The service does not move to the node.
-    NotMoved {
-        service: String,
-        node: String,
-    },
+    NotMoved { service: String, node: String },
     /// No node has taken over these resources.
-    ServiceDown {
-        resources: Vec<String>,
-    },
+    ServiceDown { resources: Vec<String> },
     /// A node has left that the step should not have touched, or not yet.
-    NodeLost {
-        node: String,
-    },
+    NodeLost { node: String },
     /// The node could not be fenced.
-    FencingFailed {
-        node: String,
-        reason: String,
-    },
+    FencingFailed { node: String, reason: String },
     /// The nodes `others` have gone down during the fencing of `node`.
-    WrongNodeDown {
-        node: String,
-        others: Vec<String>,
-    },
+    WrongNodeDown { node: String, others: Vec<String> },
     /// The fencing was reported as done, but the host has kept running: it still has its boot ID.
-    NotRebooted {
-        node: String,
-    },
+    NotRebooted { node: String },
     /// The hook has failed on the node.
     HookFailed {
         node: String,
@@ -129,54 +89,30 @@ pub enum Finding {
         log: String,
     },
     /// The cluster or a host has refused a request of the run.
-    RequestFailed {
-        reason: String,
-    },
+    RequestFailed { reason: String },
     /// A user has stopped the cluster on the node that the step had taken down.
-    StoppedByUser {
-        node: String,
-    },
+    StoppedByUser { node: String },
     /// The cluster was started on a node between its stop and its reboot.
-    StartedEarly {
-        node: String,
-    },
+    StartedEarly { node: String },
     /// A user has removed the constraint or the standby of the run.
     HoldRemoved,
     /// A user has put the node in standby, so that its replicas cannot return.
-    LeftInStandby {
-        node: String,
-    },
+    LeftInStandby { node: String },
     /// The command of `--check` still fails after the step. `node` is the node that the step was
     /// about.
-    CheckFailed {
-        node: String,
-        reason: String,
-    },
+    CheckFailed { node: String, reason: String },
     /// The `pcs` command that runs the check on the node has ended, or has not reported.
-    CheckerLost {
-        node: String,
-    },
+    CheckerLost { node: String },
     /// A wait has reached its time limit.
-    TimedOut {
-        awaited: Awaited,
-        limit_ms: u64,
-    },
+    TimedOut { awaited: Awaited, limit_ms: u64 },
 
     /// The operation came near its timeout.
     #[schemars(extend("x-group" = "Findings that are only reported"))]
-    NearTimeout {
-        operation: Operation,
-        duration_ms: u64,
-        timeout_ms: u64,
-    },
+    NearTimeout { operation: Operation, duration_ms: u64, timeout_ms: u64 },
     /// The operation was not in the plan.
-    Unplanned {
-        operation: Operation,
-    },
+    Unplanned { operation: Operation },
     /// The operation was planned, and did not happen.
-    Omitted {
-        operation: Operation,
-    },
+    Omitted { operation: Operation },
 }
 
 impl Finding {

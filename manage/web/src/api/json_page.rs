@@ -264,7 +264,7 @@ impl<'a> Tables<'a> {
             let is_optional = !list(&object["required"]).iter().any(|one| one == name);
             let is_list = inner.get("items").is_some();
             let target = referred(if is_list { &inner["items"] } else { &inner });
-            let folded = target.filter(|name| folds && self.folded.contains(name));
+            let folded = target.filter(|name| folds && self.folded.contains(*name));
             let folded = folded.map_or(&Value::Null, |name| &self.schemas[name]);
 
             let mut meaning = description(field, if is_optional { "absent" } else { "null" });
@@ -277,7 +277,8 @@ impl<'a> Tables<'a> {
             }
             let values = folded.get("oneOf").map_or_else(Vec::new, |_| variants(folded));
             for value in &values {
-                meaning += &format!("<br>{}: {}", code(&value["const"]), description(value, "null"));
+                meaning +=
+                    &format!("<br>{}: {}", code(&value["const"]), description(value, "null"));
             }
             let mut kind = match (folded.get("properties").is_some(), values.is_empty(), is_list) {
                 (true, _, true) => "list of objects".to_owned(),
@@ -330,7 +331,8 @@ impl<'a> Tables<'a> {
         for (variant, (value, fields)) in variants.iter().zip(rows) {
             let group = variant["x-group"].as_str().map(|group| format!("\n#### {group}\n"));
             if text.is_empty() || group.is_some() {
-                let (column, rule) = if has_fields { (" further fields |", "---|") } else { ("", "") };
+                let (column, rule) =
+                    if has_fields { (" further fields |", "---|") } else { ("", "") };
                 text += &group.unwrap_or_default();
                 text += &format!("\n| {key} |{column} meaning |\n|---|---|{rule}\n");
             }
