@@ -88,8 +88,7 @@ struct ActionView<'a> {
     /// The depth of a monitor.
     #[serde(rename = "OCF_CHECK_LEVEL")]
     depth: Option<&'a str>,
-    /// For the action `on` of a fence agent, `true` if the cluster must unfence each node before it
-    /// runs resources.
+    /// For a fence agent, `true` if the cluster must run this unfencing action automatically.
     automatic: bool,
     /// For a fence agent, `true` if the action must run on the node that it is about.
     on_target: bool,
@@ -116,7 +115,7 @@ pub struct ParameterView<'a> {
     deprecated_by: &'a [String],
     /// Always `null`.
     deprecated_desc: Option<&'a str>,
-    /// The name of the group of parameters whose values must differ between resources.
+    /// The name of a group of parameters whose combined values must be unique among resources.
     unique_group: Option<&'a str>,
     /// `true` if a change needs only a reload, and no restart.
     reloadable: bool,

@@ -100,7 +100,7 @@ pub struct ResourceReport {
     /// history, which only root can read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failure_outputs: Vec<FailureOutput>,
-    /// The last result of each operation.
+    /// The last result of each operation on the nodes on which the resource is active.
     pub operations: Vec<LastOperation>,
     /// The recurring operations, such as monitors.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -246,7 +246,7 @@ pub enum ProblemKind {
     HostUnchecked,
     /// The clock of a host is more than 2 s off the clock of this host.
     ClockSkew,
-    /// A directory of the cluster has less than 5 % of free space on a host.
+    /// A file system that the cluster writes to has less than 5 % of free space on a host.
     DiskFull,
     /// A host lacks the agent of a resource or a fence device.
     AgentMissing,

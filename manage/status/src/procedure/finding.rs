@@ -34,7 +34,7 @@ pub enum Finding {
     Unhealthy { problem: String },
     /// The node is not online.
     NodeAbsent { node: String },
-    /// A node or the whole cluster is in maintenance.
+    /// A node or the whole cluster is in maintenance. This can also stop a run during a step.
     Maintenance {
         /// The node, or `None` for the whole cluster.
         node: Option<String>,
@@ -51,7 +51,7 @@ pub enum Finding {
     LockspacesKept { node: String, lockspaces: Vec<String> },
     /// The step would interrupt services that its plan has not shown.
     PlanChanged { services: Vec<String> },
-    /// The pcsd of the node cannot be used.
+    /// The pcsd of the node cannot be used. This can also stop a run during a step.
     HostUnreachable { node: String, reason: String },
     /// The hook cannot run on the node.
     HookUnavailable {
