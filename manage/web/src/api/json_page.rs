@@ -239,10 +239,12 @@ impl<'a> Tables<'a> {
             return values.iter().map(code).collect::<Vec<_>>().join(" or ");
         }
         if let [first, second] = list(&schema["prefixItems"]) {
-            return format!("pair of {} and {}", self.kind(first), self.kind(second));
+            return format!("pair ({}, {})", self.kind(first), self.kind(second));
         }
         let plural = |kind: String| match kind.as_str() {
-            "number" | "string" => kind + "s",
+            "boolean" | "number" | "string" => kind + "s",
+            _ if kind.starts_with("list ") => kind.replacen("list", "lists", 1),
+            _ if kind.contains(" or ") => format!("({kind})"),
             _ => kind,
         };
         match schema["type"].as_str() {
@@ -271,6 +273,7 @@ impl<'a> Tables<'a> {
             if meaning.is_empty()
                 && let Some(target) = target.map(|name| &self.schemas[name])
                 && folds
+                && (!is_list || !folded.is_null())
                 && ["properties", "oneOf", "enum"].iter().any(|key| target.get(key).is_some())
             {
                 meaning = description(target, "null");
@@ -349,7 +352,8 @@ impl<'a> Tables<'a> {
         let mut about = description(&schema, "null");
         if let Some((_, base)) = EXTENSIONS.iter().find(|(own, _)| *own == name) {
             remove_inherited(&mut schema, &self.schemas[*base]);
-            about += &format!(" It has the fields of {}, and these take precedence:", link(base));
+            about +=
+                &format!(" It has the fields of {}, with these additions or changes:", link(base));
             self.linked.push((*base).to_owned());
         }
         let mut text = format!("### {}\n\n{about}\n", title(name));
@@ -360,7 +364,7 @@ impl<'a> Tables<'a> {
         }
         let values = self.values(&schema);
         if !fields.is_empty() && !values.is_empty() {
-            text += "\nThe same object has one of these sets of fields.\n";
+            text += "\nThe same object also has these fields.\n";
         }
         text += &values;
         for name in std::mem::take(&mut self.linked) {
