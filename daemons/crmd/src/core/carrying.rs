@@ -123,7 +123,7 @@ impl Controller {
             self.apply_remote_rule(now, out, |facts, requests| facts.list_starts(runner, requests)),
         );
         held.extend(self.facts().held_for_routers(runner.graph()));
-        held.extend(self.facts().held_for_connection_probes(runner.graph()));
+        held.extend(self.facts().held_for_connection_probes(runner));
         held.extend(self.facts().held_for_guests(runner));
         held.extend(self.held_for_unfencings(runner));
         held
@@ -413,8 +413,8 @@ fn cycle(Transition { runner, .. }: &Transition) -> Vec<&GraphAction> {
 /// one of those probes.
 fn break_cycle(runner: &mut Runner) -> bool {
     let unfences = |action: &&GraphAction| action.meta("stonith_action") == Some("on");
-    let (_, in_flight, _, failed) = runner.counts();
-    if in_flight + failed > 0
+    if runner.has_actions_in_flight()
+        || runner.actions_in(ActionState::Failed).next().is_some()
         || runner.aborted().is_some()
         || !runner.actions_in(ActionState::Waiting).any(|action| unfences(&action))
     {

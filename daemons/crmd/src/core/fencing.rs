@@ -156,13 +156,10 @@ impl Controller {
                 && !self.nodes.view().members.contains_key(&node)
                 && !self.cluster().has_active_history(node)
         };
-        states
-            .iter()
-            .flat_map(|state| runner.actions_in(*state))
-            .filter(|one| match one.is_fencing() {
-                true => executing_node(one).is_some_and(is_empty),
-                false => one.task == Task::Fence,
-            })
+        runner
+            .fence_actions()
+            .filter(|one| runner.state(one.id).is_some_and(|state| states.contains(&state)))
+            .filter(|one| !one.is_fencing() || executing_node(one).is_some_and(is_empty))
             .map(|one| one.id)
             .collect()
     }

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::journal::Reason;
 
 use super::graph::{ActionId, ActionKind, GraphAction, Synapse, TransitionGraph};
+use super::task::Task;
 
 /// The abort priority that blocks all actions except those with infinite priority.
 pub const ABORT_ALL: i64 = 1_000_000;
@@ -70,6 +71,8 @@ pub struct Abort {
 pub struct Runner {
     graph: TransitionGraph,
     states: BTreeMap<ActionId, ActionState>,
+    /// The fencings and unfencings. Several rules look at them after each result.
+    fence_actions: Vec<ActionId>,
     /// The number of unsatisfied inputs of each synapse.
     missing: Vec<usize>,
     synapse_of: BTreeMap<ActionId, usize>,
@@ -100,7 +103,9 @@ impl Runner {
             }
             missing.push(synapse.inputs.len());
         }
+        let fence_actions = graph.actions.values().filter(|action| action.task == Task::Fence);
         Self {
+            fence_actions: fence_actions.map(|action| action.id).collect(),
             states: graph.actions.keys().map(|id| (*id, ActionState::Waiting)).collect(),
             ready: (0..missing.len()).filter(|index| missing[*index] == 0).collect(),
             missing,
@@ -124,6 +129,15 @@ impl Runner {
 
     pub fn state(&self, id: ActionId) -> Option<ActionState> {
         self.states.get(&id).copied()
+    }
+
+    /// Returns the fencings and unfencings in any state, without a scan of the graph.
+    pub fn fence_actions(&self) -> impl Iterator<Item = &GraphAction> {
+        self.fence_actions.iter().filter_map(|id| self.action(*id))
+    }
+
+    pub fn has_actions_in_flight(&self) -> bool {
+        self.in_flight > 0
     }
 
     /// Returns the numbers of actions that are done, in flight, waiting and failed, in that order.

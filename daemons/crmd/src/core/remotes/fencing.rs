@@ -132,8 +132,9 @@ impl Facts<'_> {
     /// After a restart of the router's executor, the scheduler takes the connection for stopped.
     pub(in crate::core) fn held_for_connection_probes(
         &self,
-        graph: &TransitionGraph,
+        runner: &Runner,
     ) -> BTreeSet<ActionId> {
+        let graph = runner.graph();
         let waits = |fencing: &GraphAction| {
             let node = executing_node(fencing).filter(|node| self.members.is_responsive(*node))?;
             let (router, connection) =
@@ -148,7 +149,7 @@ impl Facts<'_> {
                 && !graph.with_inputs(vec![probe.id]).contains(&fencing.id);
             is_due.then_some(fencing.id)
         };
-        graph.actions.values().filter(|one| one.is_fencing()).filter_map(waits).collect()
+        runner.fence_actions().filter(|one| one.is_fencing()).filter_map(waits).collect()
     }
 
     /// Returns `true` if a remote node has connected in another boot than its record names, and

@@ -174,7 +174,7 @@ impl Facts<'_> {
         let actions = || runner.graph().actions.values();
         let is_waiting =
             |action: &&GraphAction| runner.state(action.id) == Some(ActionState::Waiting);
-        let fencings = actions().filter(|action| action.task == Task::Fence).filter(is_waiting);
+        let fencings = runner.fence_actions().filter(is_waiting);
         let mut held = BTreeSet::new();
         for (fencing, node) in fencings.filter_map(|one| Some((one.id, executing_node(one)?))) {
             let may_run =

@@ -119,6 +119,9 @@ impl Facts<'_> {
             .filter(|(_, one)| one.container().is_some_and(|id| self.is_left_running(id)))
             .filter_map(|(_, one)| bundle_of(one))
             .collect();
+        if surplus.is_empty() && unknown_bundles.is_empty() {
+            return BTreeSet::new();
+        }
         let is_held = |action: &&GraphAction| {
             let Some(key) = OperationKey::of_action(action) else { return false };
             let may_run_it = |node: &NodeId| {
