@@ -73,7 +73,8 @@ fn each_link_has_a_manual_page_and_the_internal_commands_have_none() {
         let name = link.unwrap().file_name().into_string().unwrap();
         let text = page(&format!("man8/{name}.8")).unwrap();
         assert!(!text.to_lowercase().contains("unknown option"), "{name}: {text}");
-        if name != "pcs" {
+        // These two have pages from their own grammars.
+        if name != "pcs" && name != "systole" {
             let help = systole(home.path(), &[&name, "--help"]);
             let help = String::from_utf8([help.stdout, help.stderr].concat()).unwrap();
             assert_page_has_help(&text, &help);
