@@ -33,6 +33,10 @@ pub struct ClusterPlan {
     pub own_agents: bool,
 }
 
+/// The number of hosts that check a password at the same time. They share this machine's processors,
+/// and a hundred of them would exceed the timeouts of `pcs`.
+const LOGINS_AT_ONCE: usize = 16;
+
 /// The maximum number of boot attempts for a host that keeps losing power while it boots.
 const BOOTS_MAX: u32 = 10;
 
@@ -248,8 +252,10 @@ impl Cluster {
     /// Like [`Self::set_up`], but only the first `nodes` hosts form the cluster, and `options` end
     /// the command, for example `quorum auto_tie_breaker=1`. All hosts are authenticated.
     pub fn set_up_with(&self, name: &str, nodes: usize, options: &str) -> Result<(), LabError> {
-        let names = self.names();
-        self.must(0, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))?;
+        for hosts in self.lab.hosts().chunks(LOGINS_AT_ONCE) {
+            let names = hosts.iter().map(Host::name).collect::<Vec<_>>().join(" ");
+            self.must(0, &format!("pcs host auth {names} -u hacluster -p {PASSWORD}"))?;
+        }
         let token = self.plan.token_ms.map(|ms| format!(" totem token={ms}")).unwrap_or_default();
         let nodes: Vec<String> = self
             .lab
