@@ -179,6 +179,11 @@ impl Keyring {
         self.find(id.0).is_some()
     }
 
+    /// Returns `true` if more than one key is accepted.
+    pub fn has_several(&self) -> bool {
+        !self.others.is_empty()
+    }
+
     fn find(&self, id: [u8; 4]) -> Option<&AuthKey> {
         std::iter::once(&self.current).chain(&self.others).find(|key| key.id == id)
     }

@@ -32,12 +32,12 @@ pub(crate) fn change(paths: &Paths, form: &Form) -> Result<String, RequestError>
 }
 
 fn take_step(paths: &Paths, step: &Step) -> Result<(), RequestError> {
-    let refused =
-        |error: membership::key_change::StepError| RequestError::Refused(error.to_string());
     let (file, keys) = read(paths)?;
-    let next = keys.after(step).map_err(refused)?;
-    if let Some(daemon) = ask_daemon(paths, None)? {
-        step.check(&daemon).map_err(refused)?;
+    let next = keys.after(step).map_err(|error| RequestError::Refused(error.to_string()))?;
+    if let Some(id) = ask_daemon(paths, None)?.and_then(|daemon| step.would_cut_off(&daemon)) {
+        let name = read_conf(paths)?.nodes.get(&id).map(|node| node.name.to_string());
+        let name = name.unwrap_or_else(|| format!("node {id}"));
+        return Err(RequestError::Refused(format!("{name} was left out, but may be running")));
     }
     if next.current != keys.current {
         store::write(&file, &next.current.0, KEY_MODE)?;
@@ -64,16 +64,18 @@ fn write_record(paths: &Paths, record: &ChangeRecord) -> Result<(), RequestError
     Ok(store::write(&change_file(paths), &text, KEY_MODE)?)
 }
 
-/// Returns the key file and the keys. A missing or unusable key is no error, because a change
-/// replaces it.
-fn read(paths: &Paths) -> Result<(PathBuf, Keys), RequestError> {
+fn read_conf(paths: &Paths) -> Result<corosync_conf::Conf, RequestError> {
     let path = paths.corosync_conf();
     let text = store::read(&path)?.ok_or_else(|| {
         RequestError::Refused("this host has no corosync.conf, so it is not a node".to_owned())
     })?;
-    let conf =
-        corosync_conf::load(&text, &path.display().to_string()).map_err(RequestError::host)?;
-    let file = key_file(&conf, &paths.corosync_authkey()).ok_or_else(|| {
+    corosync_conf::load(&text, &path.display().to_string()).map_err(RequestError::host)
+}
+
+/// Returns the key file and the keys. A missing or unusable key is no error, because a change
+/// replaces it.
+fn read(paths: &Paths) -> Result<(PathBuf, Keys), RequestError> {
+    let file = key_file(&read_conf(paths)?, &paths.corosync_authkey()).ok_or_else(|| {
         RequestError::Refused(
             "the key is in corosync.conf (totem.key), where it cannot change while the cluster \
              runs; move it into /etc/corosync/authkey on all nodes"

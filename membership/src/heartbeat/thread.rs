@@ -175,6 +175,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     let Links { links, error_messages, unresolved: _ } = links;
     let default_ms = default_token_ms(real_time, is_virtual_machine());
     let now = Monotonic(shared.now_ms());
+    let several_keys = Event::SeveralKeys(keyring.has_several());
     let mut thread = Thread {
         group: Group::new(
             identity,
@@ -217,6 +218,7 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     // Without any claim, the peers would take this node for an older version until it has read its
     // log, and a half would lose its quorum. An empty claim leaves the verdict to them.
     thread.handle_event(Event::Log(Box::default()));
+    thread.handle_event(several_keys);
     thread.handle_event(Event::Tick { late_ms: 0 });
     thread.serve(inbox, &mut woken);
 }
@@ -491,6 +493,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::TokenLimit(limit_ms)) => self.handle_event(Event::TokenLimit(limit_ms)),
                 Ok(Command::Keys(keyring, confirm)) => {
                     self.sealer.rekey(&keyring);
+                    self.handle_event(Event::SeveralKeys(keyring.has_several()));
                     self.opener.set_keyring(*keyring);
                     confirm();
                 }

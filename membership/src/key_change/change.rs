@@ -91,6 +91,7 @@ pub struct Change {
     key: Key,
     hosts: BTreeSet<NodeId>,
     phase: Phase,
+    last_phase: Phase,
     pending: BTreeSet<NodeId>,
 }
 
@@ -101,27 +102,42 @@ impl Change {
     /// Returns a refusal if the absent nodes cannot be left with their key.
     pub fn begin(survey: &Survey, key: Key, nonce: u64) -> Result<Self, Refusal> {
         check_absent(survey, key.fingerprint())?;
+        Ok(Self::new(survey, key, nonce, Phase::Finish))
+    }
+
+    fn new(survey: &Survey, key: Key, nonce: u64, last_phase: Phase) -> Self {
         let last = survey.hosts.values().map(|host| host.last_change.number).max();
         let id = ChangeId { number: last.unwrap_or(0).saturating_add(1), nonce };
         let hosts: BTreeSet<NodeId> = survey.hosts.keys().copied().collect();
-        Ok(Self { id, key, pending: hosts.clone(), hosts, phase: Phase::Accept })
+        Self { id, key, pending: hosts.clone(), hosts, phase: Phase::Accept, last_phase }
     }
 
     /// Begins a change to the newest key of the host `source`, which has `keys`.
     ///
+    /// If the absent nodes cannot be left with their key, the hosts only agree on the key that
+    /// `source` already uses, and drop no other. So the hosts that remain after a disaster can always
+    /// hear each other again.
+    ///
     /// # Errors
     /// Like [`Self::begin`]. Also refuses if it is `source` that has missed a change.
     pub fn sync(survey: &Survey, source: NodeId, keys: &Keys, nonce: u64) -> Result<Self, Refusal> {
-        let own_rank = survey.hosts.get(&source).map(HostState::rank);
-        let is_ahead = |host: &HostState| {
-            Some(host.rank()) > own_rank
-                && keys.accepted().all(|key| key.fingerprint() != host.current)
-        };
-        let ahead = survey.hosts.iter().filter(|(_, host)| is_ahead(host));
-        match ahead.rev().max_by_key(|(_, host)| host.rank()) {
-            Some((node, _)) => Err(Refusal::NewerKeyOn(*node)),
-            None => Self::begin(survey, keys.newest().clone(), nonce),
+        let is_refused = |used| keys.accepted().all(|key| key.fingerprint() != used);
+        check_rank(survey, source, is_refused)?;
+        let is_other = |used| used != keys.current.fingerprint();
+        match Self::begin(survey, keys.newest().clone(), nonce) {
+            Err(Refusal::TooFewHosts | Refusal::ServesAlone)
+                if survey.hosts.values().any(|host| is_other(host.current)) =>
+            {
+                check_rank(survey, source, is_other)?;
+                Ok(Self::new(survey, keys.current.clone(), nonce, Phase::Switch))
+            }
+            begun => begun,
         }
+    }
+
+    /// Returns `true` if the change ends before the hosts drop their other keys.
+    pub fn keeps_old_keys(&self) -> bool {
+        self.last_phase != Phase::Finish
     }
 
     /// Returns the current phase, or `None` if the change is complete.
@@ -147,12 +163,26 @@ impl Change {
     /// Records that the files and the daemon of `host` have taken the current step.
     pub fn confirm(&mut self, host: NodeId) {
         self.pending.remove(&host);
-        self.phase = match self.phase {
-            Phase::Accept if self.pending.is_empty() => Phase::Switch,
-            Phase::Switch if self.pending.is_empty() => Phase::Finish,
-            Phase::Accept | Phase::Switch | Phase::Finish => return,
-        };
+        if !self.pending.is_empty() || self.phase == self.last_phase {
+            return;
+        }
+        self.phase = if self.phase == Phase::Accept { Phase::Switch } else { Phase::Finish };
         self.pending.clone_from(&self.hosts);
+    }
+}
+
+/// Checks that no host ranks above `source` and uses a key for which `differs` holds.
+fn check_rank(
+    survey: &Survey,
+    source: NodeId,
+    differs: impl Fn(Fingerprint) -> bool,
+) -> Result<(), Refusal> {
+    let own_rank = survey.hosts.get(&source).map(HostState::rank);
+    let is_ahead = |host: &HostState| Some(host.rank()) > own_rank && differs(host.current);
+    let ahead = survey.hosts.iter().filter(|(_, host)| is_ahead(host));
+    match ahead.rev().max_by_key(|(_, host)| host.rank()) {
+        Some((node, _)) => Err(Refusal::NewerKeyOn(*node)),
+        None => Ok(()),
     }
 }
 

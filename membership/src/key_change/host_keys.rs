@@ -86,22 +86,17 @@ pub enum StepError {
     OutOfOrder,
     #[error("the new key has fewer than {KEY_BYTES_MIN} bytes")]
     TooShort,
-    #[error("the node with the ID {0} may be running, and does not use the new key")]
-    WouldCutOff(NodeId),
 }
 
 impl Step {
-    /// Checks that this step cuts off no node that the host's running daemon depends on.
+    /// Returns a node that was left out, and that the host's running `daemon` depends on. The host
+    /// must then refuse this step.
     ///
-    /// # Errors
-    /// Returns [`StepError::WouldCutOff`] if a node that was left out has started meanwhile. It can
-    /// join even after the switch, if an interrupted change has made it accept the new key.
-    pub fn check(&self, daemon: &DaemonState) -> Result<(), StepError> {
-        let (Self::Switch { hosts, .. } | Self::Finish { hosts, .. }) = self else { return Ok(()) };
-        match daemon.may_run.difference(hosts).next() {
-            Some(node) => Err(StepError::WouldCutOff(*node)),
-            None => Ok(()),
-        }
+    /// Such a node has started meanwhile. It can join even after the switch, if an interrupted
+    /// change has made it accept the new key.
+    pub fn would_cut_off(&self, daemon: &DaemonState) -> Option<NodeId> {
+        let (Self::Switch { hosts, .. } | Self::Finish { hosts, .. }) = self else { return None };
+        daemon.may_run.difference(hosts).next().copied()
     }
 }
 

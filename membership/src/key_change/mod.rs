@@ -11,6 +11,9 @@
 //! A later change takes over with its first step, which removes no key. From then on the host refuses
 //! the steps of earlier changes.
 //!
+//! A node that was left out may hear only some hosts of an unfinished change. The membership then
+//! does not admit it in place of a member; see [`Event::SeveralKeys`](crate::core::Event).
+//!
 //! [`Keys`] holds the rules of one host, which apply both to its files and to its running daemon.
 //! [`Change`] holds the rules of the command.
 

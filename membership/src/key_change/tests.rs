@@ -119,8 +119,8 @@ fn a_node_is_left_out_only_if_it_is_off_and_cannot_serve_without_the_others() {
 fn a_host_does_not_switch_or_finish_while_it_hears_a_node_that_was_left_out() {
     let (id, hosts) = (ChangeId::default(), BTreeSet::from([NodeId(1), NodeId(2)]));
     for step in [Step::Switch { id, hosts: hosts.clone() }, Step::Finish { id, hosts }] {
-        assert_eq!(step.check(&quorate(&[1, 2])), Ok(()));
-        assert_eq!(step.check(&quorate(&[1, 3])), Err(StepError::WouldCutOff(NodeId(3))));
+        assert_eq!(step.would_cut_off(&quorate(&[1, 2])), None);
+        assert_eq!(step.would_cut_off(&quorate(&[1, 3])), Some(NodeId(3)));
     }
 }
 
@@ -136,4 +136,31 @@ fn a_host_that_has_missed_a_change_gets_the_key_and_does_not_distribute_its_own(
     assert!(hosts[0].after(&change.step()).unwrap().accepted().eq([&key(2)]));
     complete(change, &mut hosts);
     assert!(hosts.iter().all(|host| host.accepted().eq([&key(2)])));
+}
+
+#[test]
+fn a_sync_among_too_few_hosts_gives_them_one_key_and_drops_none() {
+    // The second host was left out of a change, which ended before its last step.
+    let record = ChangeRecord { id: ChangeId { number: 1, nonce: 0 }, keys: vec![key(1), key(2)] };
+    let mut hosts = [Keys { current: key(2), record }, keys(1)];
+    let few = survey(&hosts, None, 3);
+    let refusal = Change::sync(&few, NodeId(2), &hosts[1], 0).err();
+    assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(1))));
+    let change = Change::sync(&few, NodeId(1), &hosts[0], 0).unwrap();
+    assert!(change.keeps_old_keys());
+    complete(change, &mut hosts);
+    assert!(hosts.iter().all(|host| host.accepted().eq([&key(2), &key(1)])), "{hosts:?}");
+    let again = Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0);
+    assert_eq!(again.err(), Some(Refusal::TooFewHosts));
+}
+
+#[test]
+fn a_sync_among_too_few_hosts_does_not_go_back_to_an_earlier_key() {
+    let unfinished = |current, number| {
+        let id = ChangeId { number, nonce: 0 };
+        Keys { current: key(current), record: ChangeRecord { id, keys: vec![key(1), key(2)] } }
+    };
+    let hosts = [unfinished(1, 1), unfinished(2, 2)];
+    let refusal = Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).err();
+    assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(2))));
 }

@@ -147,8 +147,10 @@ impl World {
         }
         if !request.is_written {
             let daemon = self.key_daemon_state(node);
-            let checked = daemon.map_or(Ok(()), |daemon| request.step.check(&daemon));
-            match checked.and_then(|()| self.keys.files[&node].after(&request.step)) {
+            if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
+                return Handled::Failed(format!("n{node}: n{other} may be running"));
+            }
+            match self.keys.files[&node].after(&request.step) {
                 Ok(keys) => self.keys.files.insert(node, keys),
                 Err(error) => return Handled::Failed(format!("n{node}: {error}")),
             };
@@ -169,7 +171,9 @@ impl World {
             Ok(keys) => keys,
             Err(error) => return Handled::Failed(format!("the daemon of n{node}: {error}")),
         };
+        let several_keys = Event::SeveralKeys(keys.is_changing());
         self.keys.daemons.insert(node, DaemonKeys::new(keys));
+        self.group_event(node, several_keys);
         for (from, to) in self.connections_of(node) {
             if !self.keys.may_connect(from, to) {
                 self.break_wire(from, to);

@@ -86,8 +86,14 @@ impl Session {
         let source = alike.max_by_key(|(_, host)| host.is_quorate());
         let (source, _) = source.ok_or(KeyChangeError::NoLocalNode)?;
         let change = Change::sync(&survey, *source, &keys, nonce()?);
-        self.change_key(&nodes, change.map_err(|refusal| nodes.explain(refusal))?)?;
-        self.name_left_out(&nodes, false);
+        let change = change.map_err(|refusal| nodes.explain(refusal))?;
+        let keeps_old_keys = change.keeps_old_keys();
+        self.change_key(&nodes, change)?;
+        if keeps_old_keys {
+            self.notify(HostProgress::Key(KeyProgress::OldKeysKept { absent: nodes.absent() }));
+        } else {
+            self.name_left_out(&nodes, false);
+        }
         Ok(())
     }
 

@@ -63,6 +63,8 @@ pub enum KeyProgress {
     Confirmed { phase: Phase, hosts: Vec<String> },
     /// The node was not reached. `is_new` is `true` if it cannot have the key.
     LeftOut { node: String, is_new: bool },
+    /// The hosts use one key, but the `absent` nodes cannot be left without the others.
+    OldKeysKept { absent: Vec<String> },
 }
 
 impl fmt::Display for KeyProgress {
@@ -84,6 +86,12 @@ impl fmt::Display for KeyProgress {
                      back, run '{SYNC}' here"
                 )
             }
+            Self::OldKeysKept { absent } => write!(
+                f,
+                "Warning: the old keys are still accepted, because {} cannot be left out. Start \
+                 pcsd there or remove each such node, and run '{SYNC}' again",
+                quoted(absent)
+            ),
         }
     }
 }
