@@ -204,9 +204,7 @@ impl<'a> Triggers<'a> {
             &|one| action.is_stop() && one.is_shutdown_of(action.node),
             &|one| action.is_stop() && obeys_quorum && one.is_lack_of_quorum(),
             &|one| one.is_failure_of(resource, action.node),
-            &|one| {
-                action.is_start() && one.stranded.as_ref().is_some_and(|all| all.contains(resource))
-            },
+            &|one| one.has_stranded(action),
             &|one| one.concerns(resource) || own.iter().any(|action| one.moves(action)),
             &|one| {
                 scope.zip(one.journal_event()).is_some_and(|(scope, event)| scope.depends_on(event))
@@ -269,6 +267,14 @@ impl<'a> Trigger<'a> {
     fn is_failure_of(&self, id: &str, name: &str) -> bool {
         matches!(self.journal_event(), Some(JournalEvent::Operation { resource, node, .. })
             if base_id(resource.as_str()) == id && node.as_str() == name)
+    }
+
+    /// Returns `true` if `action` starts a resource of the lost node on another node.
+    fn has_stranded(&self, action: &Action<'_>) -> bool {
+        let lost = self.journal_event().and_then(JournalEvent::node);
+        action.is_start()
+            && self.stranded.as_ref().is_some_and(|all| all.contains(action.resource))
+            && lost.is_none_or(|node| node.as_str() != action.node)
     }
 
     fn concerns(&self, resource: &str) -> bool {

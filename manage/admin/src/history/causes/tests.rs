@@ -76,6 +76,19 @@ fn a_fencing_is_no_cause_once_its_node_has_returned() {
 }
 
 #[test]
+fn a_start_on_a_node_that_was_lost_follows_its_return() {
+    let events = vec![
+        operation("start", "web", "ser1", 0),
+        lost("ser1"),
+        plan("ser1 is lost", &["fence ser1"]),
+        fenced("ser1"),
+        joined("ser1", &"2".repeat(32)),
+        plan("ser1 joined", &["start web on ser1"]),
+    ];
+    assert_eq!(cause_after(events, "start web on ser1").unwrap(), "ser1 joined");
+}
+
+#[test]
 fn a_loss_stays_the_cause_while_its_fencing_fails() {
     let events = vec![
         lost("ser1"),
