@@ -151,8 +151,10 @@ fn cluster_hash(name: &str) -> [u8; 8] {
 pub struct Keyring {
     cluster: [u8; 8],
     cipher: Cipher,
-    current: AuthKey,
-    others: Vec<AuthKey>,
+    /// The accepted keys, with the newest first.
+    keys: Vec<AuthKey>,
+    /// The index of the key with which packets are sealed.
+    current: usize,
 }
 
 /// The name by which a packet's header refers to its key.
@@ -161,31 +163,37 @@ pub struct KeyId([u8; 4]);
 
 impl Keyring {
     pub fn new(cluster_name: &str, cipher: Cipher, current: AuthKey) -> Self {
-        Self { cluster: cluster_hash(cluster_name), cipher, current, others: Vec::new() }
+        Self { cluster: cluster_hash(cluster_name), cipher, keys: vec![current], current: 0 }
     }
 
-    /// Also accepts packets that are sealed with `key`.
-    pub fn accept(&mut self, key: AuthKey) {
-        self.others.push(key);
+    /// Also accepts packets that are sealed with `key`, which is older than all others.
+    pub fn accept_older(&mut self, key: AuthKey) {
+        self.keys.push(key);
+    }
+
+    /// Also accepts packets that are sealed with `key`, which is newer than all others.
+    pub fn accept_newer(&mut self, key: AuthKey) {
+        self.keys.insert(0, key);
+        self.current += 1;
     }
 
     /// Returns the ID of the key with which packets are sealed.
     pub fn current_id(&self) -> KeyId {
-        KeyId(self.current.id)
+        KeyId(self.current().id)
     }
 
-    /// Returns `true` if packets that are sealed with this key can be opened.
-    pub fn accepts(&self, id: KeyId) -> bool {
-        self.find(id.0).is_some()
+    /// Returns the number of newer keys, or `None` if this key is not accepted.
+    pub fn age(&self, id: KeyId) -> Option<u8> {
+        self.find(id.0).map(|(age, _)| age)
     }
 
-    /// Returns `true` if more than one key is accepted.
-    pub fn has_several(&self) -> bool {
-        !self.others.is_empty()
+    fn current(&self) -> &AuthKey {
+        &self.keys[self.current]
     }
 
-    fn find(&self, id: [u8; 4]) -> Option<&AuthKey> {
-        std::iter::once(&self.current).chain(&self.others).find(|key| key.id == id)
+    fn find(&self, id: [u8; 4]) -> Option<(u8, &AuthKey)> {
+        let (age, key) = self.keys.iter().enumerate().find(|(_, key)| key.id == id)?;
+        Some((u8::try_from(age).unwrap_or(u8::MAX), key))
     }
 }
 
@@ -207,7 +215,7 @@ impl Sealer {
         header[6..14].copy_from_slice(&keyring.cluster);
         header[18..22].copy_from_slice(&sender.0.to_be_bytes());
         header[22..30].copy_from_slice(&incarnation.0.to_be_bytes());
-        let key = keyring.current.derive_sender_key(keyring.cipher, sender, incarnation);
+        let key = keyring.current().derive_sender_key(keyring.cipher, sender, incarnation);
         let mut sealer = Self { header, sender, incarnation, key, counter: 0 };
         sealer.rekey(keyring);
         sealer
@@ -217,8 +225,9 @@ impl Sealer {
     /// if an earlier key is restored.
     pub fn rekey(&mut self, keyring: &Keyring) {
         self.header[4] = keyring.cipher.id();
-        self.header[14..18].copy_from_slice(&keyring.current.id);
-        self.key = keyring.current.derive_sender_key(keyring.cipher, self.sender, self.incarnation);
+        self.header[14..18].copy_from_slice(&keyring.current().id);
+        self.key =
+            keyring.current().derive_sender_key(keyring.cipher, self.sender, self.incarnation);
     }
 
     /// Encrypts `payload` and returns the complete packet to send on `link`.
@@ -257,6 +266,8 @@ pub struct Opened<'a> {
     pub incarnation: Incarnation,
     /// The link that the packet was sealed for.
     pub link: LinkId,
+    /// See [`Keyring::age`].
+    pub key_age: u8,
     pub payload: &'a [u8],
 }
 
@@ -322,7 +333,7 @@ impl Opener {
         let cipher = Cipher::from_id(header[4]).filter(|_| header[3] == MAGIC[3]);
         let cipher = cipher.ok_or(unreadable(Unreadable::OtherVersion))?;
         let key_id = part(&header, 14);
-        let key = self.keyring.find(key_id).ok_or(unreadable(Unreadable::WrongKey))?;
+        let (key_age, key) = self.keyring.find(key_id).ok_or(unreadable(Unreadable::WrongKey))?;
         let incarnation = Incarnation(u64::from_be_bytes(part(&header, 22)));
         let counter = u64::from_be_bytes(part(&header, 30));
         let link = header[5];
@@ -365,7 +376,7 @@ impl Opener {
         let lives = self.senders.entry(sender).or_default();
         lives.insert(0, entry);
         lives.truncate(INCARNATIONS_MAX);
-        Ok(Opened { sender, incarnation, link: LinkId(link), payload })
+        Ok(Opened { sender, incarnation, link: LinkId(link), key_age, payload })
     }
 }
 
@@ -520,7 +531,7 @@ mod tests {
         let mut sealer_old = sealer(&old, 3);
         let new = keyring(2, "my", Cipher::default());
         let mut both = new.clone();
-        both.accept(AuthKey::new(&[1; 128], "my").unwrap());
+        both.accept_older(AuthKey::new(&[1; 128], "my").unwrap());
         let mut sealer_new = sealer(&both, 3);
         let mut opener = Opener::new(old);
         assert_eq!(open(&mut opener, &sealer_new.seal(LINK, b"x")), Err(WRONG_KEY));

@@ -39,13 +39,19 @@ fn take_step(paths: &Paths, step: &Step) -> Result<(), RequestError> {
         let name = name.unwrap_or_else(|| format!("node {id}"));
         return Err(RequestError::Refused(format!("{name} was left out, but may be running")));
     }
-    if next.current != keys.current {
-        store::write(&file, &next.current.0, KEY_MODE)?;
+    let write = |old: &Keys, new: &Keys| {
+        if new.current != old.current {
+            store::write(&file, &new.current.0, KEY_MODE)?;
+        }
+        if new.record == old.record { Ok(()) } else { write_record(paths, &new.record) }
+    };
+    write(&keys, &next)?;
+    let taken = ask_daemon(paths, Some(step)).map(drop);
+    // The daemon would otherwise take the refused step at its next start.
+    if matches!(taken, Err(RequestError::Refused(_))) {
+        write(&next, &keys)?;
     }
-    if next.record != keys.record {
-        write_record(paths, &next.record)?;
-    }
-    ask_daemon(paths, Some(step)).map(drop)
+    taken
 }
 
 /// Ends the last change, after the key was replaced while the cluster was stopped. The new record
@@ -174,6 +180,25 @@ mod tests {
         let (_root, paths) = host(|_| String::new());
         supersede(&paths).unwrap();
         assert!(read_change_record(&paths).unwrap().id.number > 0, "a skipped host has 0");
+    }
+
+    #[test]
+    fn a_step_that_the_daemon_refuses_is_taken_back() {
+        let (_root, paths) = host(|_| String::new());
+        store::write(&paths.corosync_authkey(), &[1; 128], KEY_MODE).unwrap();
+        take_step(&paths, &accept()).unwrap();
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        let socket = std::os::unix::net::UnixListener::bind(key_socket(&paths)).unwrap();
+        let daemon = std::thread::spawn(move || {
+            for response in [Ok(DaemonState::default()), Err("no")] {
+                let (mut pcsd, _) = socket.accept().unwrap();
+                pcsd.read_to_end(&mut Vec::new()).unwrap();
+                serde_json::to_writer(pcsd, &response).unwrap();
+            }
+        });
+        assert!(take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() }).is_err());
+        daemon.join().unwrap();
+        assert_eq!(std::fs::read(paths.corosync_authkey()).unwrap(), [1; 128]);
     }
 
     #[test]

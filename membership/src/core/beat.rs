@@ -84,6 +84,9 @@ pub struct Heartbeat {
     pub device: Option<DeviceVote>,
     /// The share of the log's voters that the members of `proposal` have, if it affects quorum.
     pub log: Option<LogVerdict>,
+    /// The number of keys of the receiver that are newer than the one that has sealed this heartbeat.
+    /// It is not sent; the receiver sets it.
+    pub key_age: u8,
 }
 
 /// The identity of a membership view.
@@ -358,6 +361,7 @@ impl Heartbeat {
             to_unlisted: false,
             device: None,
             log: None,
+            key_age: 0,
             interval_ms: HEARTBEAT_INTERVAL_MS_MAX,
         };
         heartbeat.decode_extensions(&mut from)?;
@@ -531,6 +535,7 @@ mod tests {
             to_unlisted: false,
             device: Some(DeviceVote::Unreachable),
             log: None,
+            key_age: 0,
         }
     }
 

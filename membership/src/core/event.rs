@@ -138,8 +138,6 @@ pub enum Event {
     ExpectedVotes(u32),
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     ServesWithoutQuorum(bool),
-    /// `true` if this node accepts several cluster keys, because a change of the key is unfinished.
-    SeveralKeys(bool),
     /// A peer is lost after this many milliseconds of silence, even if a token is longer. `None`
     /// ends the limit.
     TokenLimit(Option<u64>),

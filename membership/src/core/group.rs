@@ -101,8 +101,6 @@ pub struct Group {
     stuck: bool,
     /// `true` if the configuration lets a partition without quorum keep running its resources.
     serves_without_quorum: bool,
-    /// See [`Event::SeveralKeys`].
-    has_several_keys: bool,
     token_limit: TokenLimit,
     /// The quorate peers whose newer corosync.conf no longer lists this node.
     removed_by: BTreeSet<NodeId>,
@@ -163,7 +161,6 @@ impl Group {
             left: false,
             stuck: false,
             serves_without_quorum: false,
-            has_several_keys: false,
             token_limit: TokenLimit::default(),
             removed_by: BTreeSet::new(),
             unreadable_peers: BTreeSet::new(),
@@ -221,7 +218,6 @@ impl Group {
                 self.has_changes = true;
             }
             Event::ServesWithoutQuorum(serves) => self.serves_without_quorum = serves,
-            Event::SeveralKeys(has) => (self.has_several_keys, self.has_changes) = (has, true),
             Event::TokenLimit(limit_ms) => self.token_limit.own_ms = limit_ms,
         }
         self.follow_token_limit(now, out);
@@ -723,6 +719,7 @@ mod blame;
 mod choice;
 mod deadline;
 mod fingerprint;
+mod other_keys;
 mod outdated;
 mod search;
 mod sending;

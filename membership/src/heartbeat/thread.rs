@@ -175,7 +175,6 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     let Links { links, error_messages, unresolved: _ } = links;
     let default_ms = default_token_ms(real_time, is_virtual_machine());
     let now = Monotonic(shared.now_ms());
-    let several_keys = Event::SeveralKeys(keyring.has_several());
     let mut thread = Thread {
         group: Group::new(
             identity,
@@ -218,7 +217,6 @@ pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     // Without any claim, the peers would take this node for an older version until it has read its
     // log, and a half would lose its quorum. An empty claim leaves the verdict to them.
     thread.handle_event(Event::Log(Box::default()));
-    thread.handle_event(several_keys);
     thread.handle_event(Event::Tick { late_ms: 0 });
     thread.serve(inbox, &mut woken);
 }
@@ -412,7 +410,8 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         }
         match self.opener.open(packet) {
             Ok(opened) => {
-                let heartbeat = Heartbeat::decode(opened.payload).ok()?;
+                let mut heartbeat = Heartbeat::decode(opened.payload).ok()?;
+                heartbeat.key_age = opened.key_age;
                 let honest = (opened.sender, opened.incarnation, opened.link)
                     == (heartbeat.from, heartbeat.incarnation, link);
                 honest.then(|| Event::HeartbeatReceived { link, heartbeat: Box::new(heartbeat) })
@@ -493,7 +492,6 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Ok(Command::TokenLimit(limit_ms)) => self.handle_event(Event::TokenLimit(limit_ms)),
                 Ok(Command::Keys(keyring, confirm)) => {
                     self.sealer.rekey(&keyring);
-                    self.handle_event(Event::SeveralKeys(keyring.has_several()));
                     self.opener.set_keyring(*keyring);
                     confirm();
                 }

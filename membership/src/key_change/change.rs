@@ -114,22 +114,25 @@ impl Change {
 
     /// Begins a change to the newest key of the host `source`, which has `keys`.
     ///
-    /// If the absent nodes cannot be left with their key, the hosts only agree on the key that
-    /// `source` already uses, and drop no other. So the hosts that remain after a disaster can always
-    /// hear each other again.
+    /// If the absent nodes cannot be left with their key, the hosts only agree on a key that is
+    /// already in use, and drop no other. So the hosts that remain after a disaster can always hear
+    /// each other again.
     ///
     /// # Errors
     /// Like [`Self::begin`]. Also refuses if it is `source` that has missed a change.
     pub fn sync(survey: &Survey, source: NodeId, keys: &Keys, nonce: u64) -> Result<Self, Refusal> {
         let is_refused = |used| keys.accepted().all(|key| key.fingerprint() != used);
         check_rank(survey, source, is_refused)?;
-        let is_other = |used| used != keys.current.fingerprint();
+        let is_used =
+            |key: &Key| survey.hosts.values().any(|host| host.current == key.fingerprint());
+        let used = Some(keys.newest()).filter(|key| is_used(key)).unwrap_or(&keys.current);
+        let is_other = |other| other != used.fingerprint();
         match Self::begin(survey, keys.newest().clone(), nonce) {
             Err(Refusal::TooFewHosts | Refusal::ServesAlone)
                 if survey.hosts.values().any(|host| is_other(host.current)) =>
             {
                 check_rank(survey, source, is_other)?;
-                Ok(Self::new(survey, keys.current.clone(), nonce, Phase::Switch))
+                Ok(Self::new(survey, used.clone(), nonce, Phase::Switch))
             }
             begun => begun,
         }

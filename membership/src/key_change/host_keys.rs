@@ -53,7 +53,7 @@ pub struct ChangeId {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeRecord {
     pub id: ChangeId,
-    /// The keys that the host accepts until the change ends, with the new one last.
+    /// The keys that the host accepts until the change ends, with the oldest first.
     pub keys: Vec<Key>,
 }
 
@@ -115,6 +115,12 @@ impl Keys {
         std::iter::once(&self.current).chain(others)
     }
 
+    /// Returns the keys that the host accepts, with the oldest first.
+    pub fn by_age(&self) -> impl DoubleEndedIterator<Item = &Key> {
+        let unlisted = Some(&self.current).filter(|key| !self.record.keys.contains(key));
+        unlisted.into_iter().chain(&self.record.keys)
+    }
+
     /// Returns the key that remains when the last change has ended.
     pub fn newest(&self) -> &Key {
         self.record.keys.last().unwrap_or(&self.current)
@@ -137,8 +143,11 @@ impl Keys {
     /// Returns an error if a key is too short.
     pub fn keyring(&self, name: &str, cipher: Cipher) -> Result<Keyring, KeyTooShort> {
         let mut keyring = Keyring::new(name, cipher, AuthKey::new(&self.current.0, name)?);
-        for key in self.accepted().skip(1) {
-            keyring.accept(AuthKey::new(&key.0, name)?);
+        for key in self.by_age().rev().skip_while(|key| **key != self.current).skip(1) {
+            keyring.accept_older(AuthKey::new(&key.0, name)?);
+        }
+        for key in self.by_age().skip_while(|key| **key != self.current).skip(1) {
+            keyring.accept_newer(AuthKey::new(&key.0, name)?);
         }
         Ok(keyring)
     }
@@ -157,7 +166,7 @@ impl Keys {
             Step::Accept { key, .. } if !key.is_usable() => return Err(StepError::TooShort),
             Step::Accept { .. } if is_known => {}
             Step::Accept { key, .. } => {
-                let kept = self.accepted().filter(|kept| *kept != key && kept.is_usable());
+                let kept = self.by_age().filter(|kept| *kept != key && kept.is_usable());
                 next.record = ChangeRecord { id: *id, keys: kept.chain([key]).cloned().collect() };
             }
             Step::Switch { .. } if is_known => next.current = self.newest().clone(),

@@ -12,7 +12,7 @@
 //! the steps of earlier changes.
 //!
 //! A node that was left out may hear only some hosts of an unfinished change. The membership then
-//! does not admit it in place of a member; see [`Event::SeveralKeys`](crate::core::Event).
+//! does not admit it in place of a member; see `core::group::other_keys`.
 //!
 //! [`Keys`] holds the rules of one host, which apply both to its files and to its running daemon.
 //! [`Change`] holds the rules of the command.

@@ -160,7 +160,25 @@ fn a_sync_among_too_few_hosts_does_not_go_back_to_an_earlier_key() {
         let id = ChangeId { number, nonce: 0 };
         Keys { current: key(current), record: ChangeRecord { id, keys: vec![key(1), key(2)] } }
     };
-    let hosts = [unfinished(1, 1), unfinished(2, 2)];
-    let refusal = Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).err();
-    assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(2))));
+    for number in [1, 2] {
+        let mut hosts = [unfinished(1, 1), unfinished(2, number)];
+        let change = Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).unwrap();
+        complete(change, &mut hosts);
+        assert!(hosts.iter().all(|host| host.current == key(2)), "{hosts:?}");
+    }
+}
+
+#[test]
+fn the_keys_of_unfinished_changes_keep_their_order() {
+    let id = |number| ChangeId { number, nonce: 0 };
+    let steps = [
+        Step::Accept { id: id(1), key: key(2) },
+        Step::Switch { id: id(1), hosts: BTreeSet::new() },
+        Step::Accept { id: id(2), key: key(3) },
+    ];
+    let host = steps.iter().fold(keys(1), |host, step| host.after(step).unwrap());
+    let keyring = |keys: &Keys| keys.keyring("my", crate::seal::Cipher::default()).unwrap();
+    let ages = [1, 2, 3, 4].map(|byte| keyring(&host).age(keyring(&keys(byte)).current_id()));
+    assert_eq!(ages, [Some(2), Some(1), Some(0), None]);
+    assert_eq!(keyring(&host).current_id(), keyring(&keys(2)).current_id());
 }

@@ -4,7 +4,6 @@
 use crmd::core::interface::Duty;
 use membership::core::log_claim::Share;
 use membership::core::{Event, Group, Identity};
-use membership::key_change::Keys;
 use model::journal::JournalEvent;
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
@@ -138,9 +137,6 @@ impl World {
         self.configure_device_client(node);
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
-        if self.keys.files.get(&node).is_some_and(Keys::is_changing) {
-            self.group_event(node, Event::SeveralKeys(true));
-        }
         let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
         if self.host(node).had_quorum.is_some_and(is_recent) {
             self.group_event(node, Event::Restarted);

@@ -30,9 +30,10 @@ impl World {
         to: NodeId,
         link: LinkId,
         (key, sent_at): (Option<KeyId>, u64),
-        heartbeat: Box<Heartbeat>,
+        mut heartbeat: Box<Heartbeat>,
     ) {
-        if self.keys.accepts(to, key) {
+        if let Some(age) = self.keys.age(to, key) {
+            heartbeat.key_age = age;
             return self.hear(to, link, heartbeat);
         }
         self.record_check(keys::check_refusal(self, heartbeat.from, to, sent_at));
@@ -51,17 +52,17 @@ impl World {
         for mut request in std::mem::take(&mut self.keys.requests) {
             // pcsd handles one request at a time.
             let mut others = self.keys.requests.iter();
-            let is_busy = others.any(|other| other.is_written && other.to == request.to);
+            let is_busy = others.any(|other| other.is_written() && other.to == request.to);
             let is_due = request.due <= self.now && !is_busy;
             match if is_due { self.handle_key_request(&mut request) } else { Handled::Later } {
-                Handled::Later if request.is_written => self.keys.requests.insert(0, request),
+                Handled::Later if request.is_written() => self.keys.requests.insert(0, request),
                 Handled::Later => self.keys.requests.push(request),
                 Handled::Confirmed => self.confirm_key_step(&request),
                 Handled::Failed(why) => self.abandon_key_command(request.command, &why),
             }
             self.record_check(keys::check(self));
         }
-        self.keys.requests.sort_by_key(|request| !request.is_written);
+        self.keys.requests.sort_by_key(|request| !request.is_written());
     }
 
     fn type_key_command(&mut self) {
@@ -127,7 +128,7 @@ impl World {
             let longest = self.keys.random.weighted(&[(8, 100), (1, 2_000)]);
             let due = self.now + phase.map_or(0, Phase::delay_ms) + self.keys.random.below(longest);
             let (to, step, hosts) = ((node, self.host(node).boots), step.clone(), hosts.clone());
-            let request = KeyRequest { command: number, to, step, hosts, due, is_written: false };
+            let request = KeyRequest { command: number, to, step, hosts, due, replaced: None };
             self.keys.requests.push(request);
         }
     }
@@ -145,16 +146,16 @@ impl World {
         if self.is_main_loop_paused(node) {
             return Handled::Later;
         }
-        if !request.is_written {
-            let daemon = self.key_daemon_state(node);
-            if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
-                return Handled::Failed(format!("n{node}: n{other} may be running"));
-            }
-            match self.keys.files[&node].after(&request.step) {
+        let daemon = self.key_daemon_state(node);
+        if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
+            self.keys.files.extend(request.replaced.take().map(|keys| (node, keys)));
+            return Handled::Failed(format!("n{node}: n{other} may be running"));
+        }
+        if !request.is_written() {
+            request.replaced = match self.keys.files[&node].after(&request.step) {
                 Ok(keys) => self.keys.files.insert(node, keys),
                 Err(error) => return Handled::Failed(format!("n{node}: {error}")),
             };
-            request.is_written = true;
             self.note(|| format!("n{node} writes {:?}", request.step));
             self.follow_included_hosts(request);
             self.follow_key_step_with_fault(node);
@@ -171,9 +172,7 @@ impl World {
             Ok(keys) => keys,
             Err(error) => return Handled::Failed(format!("the daemon of n{node}: {error}")),
         };
-        let several_keys = Event::SeveralKeys(keys.is_changing());
         self.keys.daemons.insert(node, DaemonKeys::new(keys));
-        self.group_event(node, several_keys);
         for (from, to) in self.connections_of(node) {
             if !self.keys.may_connect(from, to) {
                 self.break_wire(from, to);

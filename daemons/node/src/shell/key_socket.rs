@@ -47,6 +47,8 @@ pub(super) enum KeyUseError {
     TooShort(#[from] KeyTooShort),
     #[error(transparent)]
     Trust(#[from] TrustError),
+    #[error("a node that was left out has just started")]
+    WouldCutOff,
 }
 
 /// The keys in use, and the requests to change them.
@@ -86,9 +88,17 @@ impl ClusterKeys {
     }
 
     /// Takes a step. Returns the new credentials, or `None` if the present ones still apply.
-    pub(super) fn take(&mut self, step: &Step) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
+    pub(super) fn take(
+        &mut self,
+        step: &Step,
+        state: &DaemonState,
+    ) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
         let next = self.keys.after(step)?;
-        let is_same = next.accepted().eq(self.keys.accepted());
+        let is_same = next.by_age().eq(self.keys.by_age()) && next.current == self.keys.current;
+        // pcsd has checked this before it wrote the files.
+        if !is_same && step.would_cut_off(state).is_some() {
+            return Err(KeyUseError::WouldCutOff);
+        }
         let credentials = if is_same { None } else { Some(self.derive(&next)?) };
         self.keys = next;
         if !is_same {

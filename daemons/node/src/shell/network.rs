@@ -177,7 +177,7 @@ impl Network {
         let state = core.key_change_state(&self.heartbeats.snapshot());
         // pcsd may have given up.
         let respond = move |response| drop(request.reply.send(response));
-        match request.step.map_or(Ok(None), |step| self.keys.take(&step)) {
+        match request.step.map_or(Ok(None), |step| self.keys.take(&step, &state)) {
             Ok(Some((keyring, trust))) => {
                 self.peers.set_trust(trust);
                 self.heartbeats.set_keys(keyring, move || respond(Ok(state)));

@@ -148,29 +148,6 @@ impl Group {
             .collect()
     }
 
-    /// Returns the nodes without quorum that do not reach all nodes with quorum, if this node accepts
-    /// several keys.
-    ///
-    /// Only such a node is in contact with two nodes that refuse each other's key. The network is
-    /// sound in that case, so the larger set is no better than the one that runs the resources.
-    fn newcomers_with_other_key(&self, all: &Candidates) -> BTreeSet<NodeId> {
-        if !self.has_several_keys {
-            return BTreeSet::new();
-        }
-        // A view that waits for the quorum device may be about to keep its quorum.
-        let own = self.installed.as_ref();
-        let own = own.filter(|own| self.quorum.quorate || own.held_until.is_some());
-        let (serving, others): (Vec<_>, Vec<_>) = self
-            .contacts()
-            .filter(|(node, _)| all.are_connected(self.me.node, *node))
-            .partition(|(node, contact)| {
-                contact.last.quorate || own.is_some_and(|own| own.view.members.contains_key(node))
-            });
-        let lacks_one =
-            |node: &NodeId| serving.iter().any(|(one, _)| !all.are_connected(*node, *one));
-        others.into_iter().map(|(node, _)| node).filter(lacks_one).collect()
-    }
-
     /// Chooses the best set of nodes to propose.
     ///
     /// A peer that proposes a better set without this node remains a candidate for half a token
@@ -183,7 +160,7 @@ impl Group {
         let follows = self.follows_at().is_some_and(|at| now >= at);
         let timeout_ms = self.settle_timeout_ms();
         let mut without = self.unready_newcomers(now, &all);
-        without.extend(self.newcomers_with_other_key(&all));
+        without.extend(self.barred_by_key(&all));
         without.extend(self.false_witnesses(now));
         let mut outbid = BTreeSet::new();
         let choice = loop {

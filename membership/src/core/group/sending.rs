@@ -38,6 +38,7 @@ impl Group {
             to_unlisted: false,
             device: self.own_device_vote(),
             log: self.judge_by_log(&self.proposal.members),
+            key_age: 0,
         }
     }
 

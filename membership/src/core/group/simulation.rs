@@ -35,6 +35,8 @@ pub(super) struct Net {
     pub(super) copies: bool,
     /// A safeguard, and the nodes that lack it as an older version does.
     pub(super) older: Option<(Safeguard, Vec<u32>)>,
+    /// The nodes that send with the older of two keys.
+    pub(super) with_old_key: BTreeSet<u32>,
     links: u8,
     wire: BTreeMap<(Monotonic, u64), (u32, u8, Heartbeat)>,
     posted: u64,
@@ -77,6 +79,7 @@ impl Net {
             copies: false,
             older: None,
             links,
+            with_old_key: BTreeSet::new(),
             wire: BTreeMap::new(),
             posted: 0,
             random: fastrand::Rng::with_seed(seed),
@@ -214,6 +217,8 @@ impl Net {
         let mut bytes = Vec::new();
         heartbeat.encode(&mut bytes);
         assert_eq!(Heartbeat::decode(&bytes).as_ref(), Ok(&heartbeat));
+        let heartbeat =
+            Heartbeat { key_age: self.with_old_key.contains(&from).into(), ..heartbeat };
         for to in to {
             let lost = self.cut.contains(&(from, to.0, link.0))
                 || self.random_below(100) < self.loss_percent;

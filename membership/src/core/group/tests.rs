@@ -780,51 +780,6 @@ fn newcomers_that_do_not_hear_a_member_yet_do_not_push_it_out() {
     assert_eq!(net.view(1), [1, 2, 3, 4, 5]);
 }
 
-/// Returns the members 3 to 5, and the nodes 1 and 2, which start later and do not reach node 3.
-fn with_late_nodes(has_several_keys: bool) -> Net {
-    let mut net = formed(Net::new(5, 1, VoteRules::default(), 1));
-    [1, 2].into_iter().for_each(|id| net.crash(id));
-    net.run(2_000);
-    for id in [4, 5] {
-        net.handle_event(id, Event::SeveralKeys(has_several_keys));
-    }
-    for id in [1, 2] {
-        net.cut_both(id, 3);
-        net.start(id, false);
-    }
-    net.take_effects(3);
-    net.run(20_000);
-    net
-}
-
-#[test]
-fn newcomers_displace_no_member_while_a_key_change_is_unfinished() {
-    assert_eq!(with_late_nodes(false).view(4), [1, 2, 4, 5]);
-    let mut net = with_late_nodes(true);
-    assert!(net.views_seen(3).is_empty());
-    assert_eq!(net.view(4), [3, 4, 5]);
-    net.heal();
-    net.run(1_000);
-    assert_eq!(net.view(4), [1, 2, 3, 4, 5]);
-}
-
-#[test]
-fn a_node_that_restarts_during_a_key_change_joins_the_nodes_with_quorum() {
-    let mut net = formed(Net::new(7, 1, VoteRules::default(), 1));
-    [1, 2, 7].into_iter().for_each(|id| net.crash(id));
-    net.run(2_000);
-    (4..=6).for_each(|id| net.handle_event(id, Event::SeveralKeys(true)));
-    for id in [1, 2] {
-        net.cut_both(id, 3);
-        net.start(id, false);
-    }
-    net.run(10_000);
-    net.start(7, false);
-    net.handle_event(7, Event::SeveralKeys(true));
-    net.run(10_000);
-    assert_eq!(net.view(7), [3, 4, 5, 6, 7]);
-}
-
 #[test]
 fn a_node_that_regains_quorum_does_not_hold_its_own_losses_against_a_peer() {
     let mut net = formed(Net::new(3, 1, VoteRules::default(), 1));

@@ -45,8 +45,15 @@ pub(crate) struct KeyRequest {
     /// The hosts that take part in the change.
     pub(crate) hosts: BTreeSet<NodeId>,
     pub(crate) due: u64,
-    /// `true` if the files have the step, and the daemon has not.
-    pub(crate) is_written: bool,
+    /// The former keys of the files, once these have the step.
+    pub(crate) replaced: Option<Keys>,
+}
+
+impl KeyRequest {
+    /// Returns `true` if the files have the step, and the daemon has not.
+    pub(crate) fn is_written(&self) -> bool {
+        self.replaced.is_some()
+    }
 }
 
 /// The state of key changes. It has no keys in a seed without them.
@@ -108,14 +115,15 @@ impl KeyChanges {
         self.daemons.get(&node).map(|daemon| daemon.keyring.current_id())
     }
 
-    /// Returns `true` if the daemon of `node` accepts what was sent with `key`.
-    pub(crate) fn accepts(&self, node: NodeId, key: Option<KeyId>) -> bool {
-        self.daemons.get(&node).zip(key).is_none_or(|(daemon, key)| daemon.keyring.accepts(key))
+    /// Returns the age of `key` on the daemon of `node`, or `None` if that refuses it.
+    pub(crate) fn age(&self, node: NodeId, key: Option<KeyId>) -> Option<u8> {
+        self.daemons.get(&node).zip(key).map_or(Some(0), |(daemon, key)| daemon.keyring.age(key))
     }
 
     /// Returns `true` if two daemons accept each other's certificates.
     pub(crate) fn may_connect(&self, one: NodeId, other: NodeId) -> bool {
-        self.accepts(one, self.sending_key(other)) && self.accepts(other, self.sending_key(one))
+        let accepts = |to, from| self.age(to, self.sending_key(from)).is_some();
+        accepts(one, other) && accepts(other, one)
     }
 
     /// Returns `true` if no command runs, and all hosts have the same single key.
