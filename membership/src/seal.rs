@@ -6,7 +6,7 @@
 //! even after a reboot. This module performs no I/O.
 
 use model::group::LinkId;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use model::{Incarnation, NodeId};
@@ -14,6 +14,7 @@ use ring::aead::{AES_256_GCM, Aad, Algorithm, CHACHA20_POLY1305, LessSafeKey, No
 use ring::hkdf;
 
 use crate::core::Unreadable;
+use crate::core::beat::KeyStanding;
 
 /// The first bytes of each packet, which identify the protocol and the header version.
 const MAGIC: [u8; 4] = *b"SyH1";
@@ -155,6 +156,8 @@ pub struct Keyring {
     keys: Vec<AuthKey>,
     /// The index of the key with which packets are sealed.
     current: usize,
+    /// The nodes that an unfinished key change has left out.
+    left_out: BTreeSet<NodeId>,
 }
 
 /// The name by which a packet's header refers to its key.
@@ -163,7 +166,8 @@ pub struct KeyId([u8; 4]);
 
 impl Keyring {
     pub fn new(cluster_name: &str, cipher: Cipher, current: AuthKey) -> Self {
-        Self { cluster: cluster_hash(cluster_name), cipher, keys: vec![current], current: 0 }
+        let cluster = cluster_hash(cluster_name);
+        Self { cluster, cipher, keys: vec![current], current: 0, left_out: BTreeSet::new() }
     }
 
     /// Also accepts packets that are sealed with `key`, which is older than all others.
@@ -182,9 +186,18 @@ impl Keyring {
         KeyId(self.current().id)
     }
 
-    /// Returns the number of newer keys, or `None` if this key is not accepted.
-    pub fn age(&self, id: KeyId) -> Option<u8> {
-        self.find(id.0).map(|(age, _)| age)
+    /// Marks the packets of `nodes` that are not sealed with the newest key.
+    pub fn leave_out(&mut self, nodes: &BTreeSet<NodeId>) {
+        self.left_out.extend(nodes);
+    }
+
+    /// Judges the key of a packet from `sender`. Returns `None` if the key is not accepted.
+    pub fn standing(&self, id: KeyId, sender: NodeId) -> Option<KeyStanding> {
+        self.find(id.0).map(|(age, _)| self.standing_of_age(age, sender))
+    }
+
+    fn standing_of_age(&self, age: u8, sender: NodeId) -> KeyStanding {
+        KeyStanding { age, is_left_out: age > 0 && self.left_out.contains(&sender) }
     }
 
     fn current(&self) -> &AuthKey {
@@ -266,8 +279,7 @@ pub struct Opened<'a> {
     pub incarnation: Incarnation,
     /// The link that the packet was sealed for.
     pub link: LinkId,
-    /// See [`Keyring::age`].
-    pub key_age: u8,
+    pub key: KeyStanding,
     pub payload: &'a [u8],
 }
 
@@ -376,7 +388,8 @@ impl Opener {
         let lives = self.senders.entry(sender).or_default();
         lives.insert(0, entry);
         lives.truncate(INCARNATIONS_MAX);
-        Ok(Opened { sender, incarnation, link: LinkId(link), key_age, payload })
+        let key = self.keyring.standing_of_age(key_age, sender);
+        Ok(Opened { sender, incarnation, link: LinkId(link), key, payload })
     }
 }
 

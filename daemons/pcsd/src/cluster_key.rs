@@ -152,7 +152,7 @@ mod tests {
     }
 
     fn accept() -> Step {
-        Step::Accept { id: ID, key: Key(vec![2; 128]) }
+        Step::Accept { id: ID, key: Key(vec![2; 128]), left_out: BTreeSet::new() }
     }
 
     #[test]
@@ -165,7 +165,10 @@ mod tests {
         take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() }).unwrap();
         assert!(is_changing(&paths) && std::fs::read(&file).unwrap() == [2; 128]);
         take_step(&paths, &Step::Finish { id: ID, hosts: [].into() }).unwrap();
-        assert_eq!(read_change_record(&paths).unwrap(), ChangeRecord { id: ID, keys: Vec::new() });
+        assert_eq!(
+            read_change_record(&paths).unwrap(),
+            ChangeRecord { id: ID, ..ChangeRecord::default() }
+        );
         assert!(!paths.corosync_authkey().exists());
     }
 

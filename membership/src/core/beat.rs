@@ -84,9 +84,17 @@ pub struct Heartbeat {
     pub device: Option<DeviceVote>,
     /// The share of the log's voters that the members of `proposal` have, if it affects quorum.
     pub log: Option<LogVerdict>,
-    /// The number of keys of the receiver that are newer than the one that has sealed this heartbeat.
-    /// It is not sent; the receiver sets it.
-    pub key_age: u8,
+    /// This field is not sent. The receiver sets it when it opens the packet.
+    pub key: KeyStanding,
+}
+
+/// The receiver's judgement of the key that has sealed a heartbeat.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KeyStanding {
+    /// The number of newer keys that the receiver accepts.
+    pub age: u8,
+    /// `true` if it is an old key, and an unfinished change has left the sender out.
+    pub is_left_out: bool,
 }
 
 /// The identity of a membership view.
@@ -361,7 +369,7 @@ impl Heartbeat {
             to_unlisted: false,
             device: None,
             log: None,
-            key_age: 0,
+            key: KeyStanding::default(),
             interval_ms: HEARTBEAT_INTERVAL_MS_MAX,
         };
         heartbeat.decode_extensions(&mut from)?;
@@ -535,7 +543,7 @@ mod tests {
             to_unlisted: false,
             device: Some(DeviceVote::Unreachable),
             log: None,
-            key_age: 0,
+            key: KeyStanding::default(),
         }
     }
 

@@ -411,7 +411,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
         match self.opener.open(packet) {
             Ok(opened) => {
                 let mut heartbeat = Heartbeat::decode(opened.payload).ok()?;
-                heartbeat.key_age = opened.key_age;
+                heartbeat.key = opened.key;
                 let honest = (opened.sender, opened.incarnation, opened.link)
                     == (heartbeat.from, heartbeat.incarnation, link);
                 honest.then(|| Event::HeartbeatReceived { link, heartbeat: Box::new(heartbeat) })

@@ -27,6 +27,8 @@ pub struct HostState {
     pub last_change: ChangeId,
     /// The key with which the host sends, according to its files.
     pub current: Fingerprint,
+    /// The key that remains when the host's last change has ended.
+    pub newest: Option<Fingerprint>,
     pub is_changing: bool,
     /// `None` if the cluster is stopped on the host.
     pub daemon: Option<DaemonState>,
@@ -90,6 +92,7 @@ pub struct Change {
     id: ChangeId,
     key: Key,
     hosts: BTreeSet<NodeId>,
+    left_out: BTreeSet<NodeId>,
     phase: Phase,
     last_phase: Phase,
     pending: BTreeSet<NodeId>,
@@ -102,14 +105,15 @@ impl Change {
     /// Returns a refusal if the absent nodes cannot be left with their key.
     pub fn begin(survey: &Survey, key: Key, nonce: u64) -> Result<Self, Refusal> {
         check_absent(survey, key.fingerprint())?;
-        Ok(Self::new(survey, key, nonce, Phase::Finish))
+        Ok(Self { left_out: survey.absent.clone(), ..Self::new(survey, key, nonce, Phase::Finish) })
     }
 
     fn new(survey: &Survey, key: Key, nonce: u64, last_phase: Phase) -> Self {
         let last = survey.hosts.values().map(|host| host.last_change.number).max();
         let id = ChangeId { number: last.unwrap_or(0).saturating_add(1), nonce };
         let hosts: BTreeSet<NodeId> = survey.hosts.keys().copied().collect();
-        Self { id, key, pending: hosts.clone(), hosts, phase: Phase::Accept, last_phase }
+        let (pending, left_out) = (hosts.clone(), BTreeSet::new());
+        Self { id, key, hosts, left_out, phase: Phase::Accept, last_phase, pending }
     }
 
     /// Begins a change to the newest key of the host `source`, which has `keys`.
@@ -143,6 +147,14 @@ impl Change {
         self.last_phase != Phase::Finish
     }
 
+    /// Returns `true` if this change replaces the last one in `survey`, which is unfinished, and does
+    /// not use its key.
+    pub fn abandons_key(&self, survey: &Survey) -> bool {
+        let last = survey.hosts.values().max_by_key(|host| (host.last_change, host.is_changing));
+        let newest = last.filter(|host| host.is_changing).and_then(|host| host.newest);
+        newest.is_some_and(|newest| newest != self.key.fingerprint())
+    }
+
     /// Returns the current phase, or `None` if the change is complete.
     pub fn phase(&self) -> Option<Phase> {
         (!self.pending.is_empty()).then_some(self.phase)
@@ -157,7 +169,9 @@ impl Change {
     pub fn step(&self) -> Step {
         let id = self.id;
         match self.phase {
-            Phase::Accept => Step::Accept { id, key: self.key.clone() },
+            Phase::Accept => {
+                Step::Accept { id, key: self.key.clone(), left_out: self.left_out.clone() }
+            }
             Phase::Switch => Step::Switch { id, hosts: self.hosts.clone() },
             Phase::Finish => Step::Finish { id, hosts: self.hosts.clone() },
         }

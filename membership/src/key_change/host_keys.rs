@@ -55,12 +55,16 @@ pub struct ChangeRecord {
     pub id: ChangeId,
     /// The keys that the host accepts until the change ends, with the oldest first.
     pub keys: Vec<Key>,
+    /// The nodes that cannot join with an old key until then.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub left_out: BTreeSet<NodeId>,
 }
 
 impl ChangeRecord {
     /// Returns the record of a host whose key was replaced while the cluster was stopped.
     pub fn superseded(&self) -> Self {
-        Self { id: ChangeId { number: self.id.number.saturating_add(1), nonce: 0 }, keys: vec![] }
+        let id = ChangeId { number: self.id.number.saturating_add(1), nonce: 0 };
+        Self { id, ..Self::default() }
     }
 }
 
@@ -68,8 +72,13 @@ impl ChangeRecord {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "step", rename_all = "snake_case")]
 pub enum Step {
-    /// Accepts `key` in addition to the present keys.
-    Accept { id: ChangeId, key: Key },
+    /// Accepts `key` in addition to the present keys, and no longer admits the nodes `left_out`.
+    Accept {
+        id: ChangeId,
+        key: Key,
+        #[serde(default)]
+        left_out: BTreeSet<NodeId>,
+    },
     /// Sends with the new key, which `hosts` have accepted.
     Switch { id: ChangeId, hosts: BTreeSet<NodeId> },
     /// Drops all keys except the new one, with which `hosts` send.
@@ -95,8 +104,10 @@ impl Step {
     /// Such a node has started meanwhile. It can join even after the switch, if an interrupted
     /// change has made it accept the new key.
     pub fn would_cut_off(&self, daemon: &DaemonState) -> Option<NodeId> {
-        let (Self::Switch { hosts, .. } | Self::Finish { hosts, .. }) = self else { return None };
-        daemon.may_run.difference(hosts).next().copied()
+        daemon.may_run.iter().copied().find(|node| match self {
+            Self::Accept { left_out, .. } => left_out.contains(node),
+            Self::Switch { hosts, .. } | Self::Finish { hosts, .. } => !hosts.contains(node),
+        })
     }
 }
 
@@ -116,7 +127,7 @@ impl Keys {
     }
 
     /// Returns the keys that the host accepts, with the oldest first.
-    pub fn by_age(&self) -> impl DoubleEndedIterator<Item = &Key> {
+    fn by_age(&self) -> impl DoubleEndedIterator<Item = &Key> {
         let unlisted = Some(&self.current).filter(|key| !self.record.keys.contains(key));
         unlisted.into_iter().chain(&self.record.keys)
     }
@@ -131,10 +142,18 @@ impl Keys {
         self.accepted().count() > 1
     }
 
+    /// Returns `true` if a daemon with these keys treats all packets as one with `other` does.
+    pub fn acts_like(&self, other: &Self) -> bool {
+        self.current == other.current
+            && self.by_age().eq(other.by_age())
+            && self.record.left_out == other.record.left_out
+    }
+
     /// Describes these keys to the command, together with the state of the host's `daemon`.
     pub fn state(&self, daemon: Option<DaemonState>) -> HostState {
         let (current, is_changing) = (self.current.fingerprint(), self.is_changing());
-        HostState { last_change: self.record.id, current, is_changing, daemon }
+        let newest = Some(self.newest().fingerprint());
+        HostState { last_change: self.record.id, current, newest, is_changing, daemon }
     }
 
     /// Returns the keys for the heartbeats of the cluster `name`.
@@ -149,6 +168,7 @@ impl Keys {
         for key in self.by_age().skip_while(|key| **key != self.current).skip(1) {
             keyring.accept_newer(AuthKey::new(&key.0, name)?);
         }
+        keyring.leave_out(&self.record.left_out);
         Ok(keyring)
     }
 
@@ -165,13 +185,16 @@ impl Keys {
         match step {
             Step::Accept { key, .. } if !key.is_usable() => return Err(StepError::TooShort),
             Step::Accept { .. } if is_known => {}
-            Step::Accept { key, .. } => {
+            Step::Accept { key, left_out, .. } => {
                 let kept = self.by_age().filter(|kept| *kept != key && kept.is_usable());
-                next.record = ChangeRecord { id: *id, keys: kept.chain([key]).cloned().collect() };
+                let keys = kept.chain([key]).cloned().collect();
+                // A node that an earlier change has left out joins once it sends with the new key.
+                let left_out = &self.record.left_out | left_out;
+                next.record = ChangeRecord { id: *id, keys, left_out };
             }
             Step::Switch { .. } if is_known => next.current = self.newest().clone(),
             Step::Finish { .. } if is_known && self.current == *self.newest() => {
-                next.record.keys.clear();
+                next.record = ChangeRecord { id: *id, ..ChangeRecord::default() };
             }
             Step::Switch { .. } | Step::Finish { .. } => return Err(StepError::OutOfOrder),
         }

@@ -11,8 +11,8 @@
 //! A later change takes over with its first step, which removes no key. From then on the host refuses
 //! the steps of earlier changes.
 //!
-//! A node that was left out may hear only some hosts of an unfinished change. The membership then
-//! does not admit it in place of a member; see `core::group::other_keys`.
+//! The first step also names the nodes that are off and left out. From then on they cannot join with
+//! the old key; see `core::group::other_keys`.
 //!
 //! [`Keys`] holds the rules of one host, which apply both to its files and to its running daemon.
 //! [`Change`] holds the rules of the command.

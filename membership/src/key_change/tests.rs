@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use model::NodeId;
 
 use super::*;
+use crate::core::beat::KeyStanding;
+use crate::seal::Cipher;
 
 fn key(byte: u8) -> Key {
     Key(vec![byte; KEY_BYTES_MIN])
@@ -12,6 +14,21 @@ fn key(byte: u8) -> Key {
 
 fn keys(byte: u8) -> Keys {
     Keys { current: key(byte), record: ChangeRecord::default() }
+}
+
+fn accepting(id: ChangeId, key: Key) -> Step {
+    Step::Accept { id, key, left_out: BTreeSet::new() }
+}
+
+/// Returns the keys of a host in the change `number` from the key 1 to the key 2.
+fn unfinished(current: u8, number: u64) -> Keys {
+    let (id, keys) = (ChangeId { number, nonce: 0 }, vec![key(1), key(2)]);
+    Keys { current: key(current), record: ChangeRecord { id, keys, left_out: BTreeSet::new() } }
+}
+
+fn standing(host: &Keys, byte: u8, sender: u32) -> Option<KeyStanding> {
+    let keyring = |keys: &Keys| keys.keyring("my", Cipher::default()).unwrap();
+    keyring(host).standing(keyring(&keys(byte)).current_id(), NodeId(sender))
 }
 
 fn quorate(may_run: &[u32]) -> DaemonState {
@@ -78,14 +95,10 @@ fn hosts_accept_each_other_in_every_order_of_two_changes_and_a_sync_ends_them() 
 #[test]
 fn a_step_counts_once_in_order_and_only_for_the_last_change() {
     let id = ChangeId { number: 1, nonce: 5 };
-    let (accept, finish) =
-        (Step::Accept { id, key: key(2) }, Step::Finish { id, hosts: BTreeSet::new() });
+    let (accept, finish) = (accepting(id, key(2)), Step::Finish { id, hosts: BTreeSet::new() });
     let switch = Step::Switch { id, hosts: BTreeSet::new() };
     assert_eq!(keys(1).after(&switch), Err(StepError::OutOfOrder));
-    assert_eq!(
-        keys(1).after(&Step::Accept { id, key: Key(vec![2; 16]) }),
-        Err(StepError::TooShort)
-    );
+    assert_eq!(keys(1).after(&accepting(id, Key(vec![2; 16]))), Err(StepError::TooShort));
     let accepted = keys(1).after(&accept).unwrap();
     assert_eq!(accepted.after(&finish), Err(StepError::OutOfOrder));
     let done = accepted.after(&switch).unwrap().after(&finish).unwrap();
@@ -93,7 +106,7 @@ fn a_step_counts_once_in_order_and_only_for_the_last_change() {
     for step in [&accept, &switch, &finish] {
         assert_eq!(done.after(step).as_ref(), Ok(&done));
     }
-    let earlier = Step::Accept { id: ChangeId { nonce: 4, ..id }, key: key(3) };
+    let earlier = accepting(ChangeId { nonce: 4, ..id }, key(3));
     assert_eq!(done.after(&earlier), Err(StepError::Superseded));
 }
 
@@ -141,8 +154,7 @@ fn a_host_that_has_missed_a_change_gets_the_key_and_does_not_distribute_its_own(
 #[test]
 fn a_sync_among_too_few_hosts_gives_them_one_key_and_drops_none() {
     // The second host was left out of a change, which ended before its last step.
-    let record = ChangeRecord { id: ChangeId { number: 1, nonce: 0 }, keys: vec![key(1), key(2)] };
-    let mut hosts = [Keys { current: key(2), record }, keys(1)];
+    let mut hosts = [unfinished(2, 1), keys(1)];
     let few = survey(&hosts, None, 3);
     let refusal = Change::sync(&few, NodeId(2), &hosts[1], 0).err();
     assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(1))));
@@ -156,10 +168,6 @@ fn a_sync_among_too_few_hosts_gives_them_one_key_and_drops_none() {
 
 #[test]
 fn a_sync_among_too_few_hosts_does_not_go_back_to_an_earlier_key() {
-    let unfinished = |current, number| {
-        let id = ChangeId { number, nonce: 0 };
-        Keys { current: key(current), record: ChangeRecord { id, keys: vec![key(1), key(2)] } }
-    };
     for number in [1, 2] {
         let mut hosts = [unfinished(1, 1), unfinished(2, number)];
         let change = Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).unwrap();
@@ -172,13 +180,38 @@ fn a_sync_among_too_few_hosts_does_not_go_back_to_an_earlier_key() {
 fn the_keys_of_unfinished_changes_keep_their_order() {
     let id = |number| ChangeId { number, nonce: 0 };
     let steps = [
-        Step::Accept { id: id(1), key: key(2) },
+        accepting(id(1), key(2)),
         Step::Switch { id: id(1), hosts: BTreeSet::new() },
-        Step::Accept { id: id(2), key: key(3) },
+        accepting(id(2), key(3)),
     ];
     let host = steps.iter().fold(keys(1), |host, step| host.after(step).unwrap());
-    let keyring = |keys: &Keys| keys.keyring("my", crate::seal::Cipher::default()).unwrap();
-    let ages = [1, 2, 3, 4].map(|byte| keyring(&host).age(keyring(&keys(byte)).current_id()));
+    let ages = [1, 2, 3, 4].map(|byte| standing(&host, byte, 1).map(|key| key.age));
     assert_eq!(ages, [Some(2), Some(1), Some(0), None]);
-    assert_eq!(keyring(&host).current_id(), keyring(&keys(2)).current_id());
+}
+
+#[test]
+fn a_node_stays_left_out_until_it_sends_with_the_new_key() {
+    let first = Change::begin(&survey(&[keys(1), keys(1)], None, 1), key(2), 0).unwrap().step();
+    assert_eq!(first.would_cut_off(&quorate(&[1, 3])), Some(NodeId(3)));
+    let host = keys(1).after(&first).unwrap();
+    let mut hosts = [host.clone(), host, keys(1)];
+    let sync = Change::sync(&survey(&hosts, None, 0), NodeId(1), &hosts[0], 0).unwrap();
+    let host = hosts[0].after(&sync.step()).unwrap();
+    let is_left_out = |byte, sender| standing(&host, byte, sender).unwrap().is_left_out;
+    assert!(is_left_out(1, 3) && !is_left_out(2, 3) && !is_left_out(1, 2));
+    complete(sync, &mut hosts);
+    assert!(hosts.iter().all(|host| host.record.left_out.is_empty()));
+}
+
+#[test]
+fn a_sync_from_a_host_that_has_missed_a_change_reports_that_it_abandons_its_key() {
+    let hosts = [keys(1), unfinished(1, 1)];
+    let mut all = survey(&hosts, None, 0);
+    let abandons = |all: &Survey, source: u32| {
+        let source = NodeId(source);
+        Change::sync(all, source, &hosts[index(source)], 0).unwrap().abandons_key(all)
+    };
+    assert!(abandons(&all, 1) && !abandons(&all, 2));
+    all.hosts.remove(&NodeId(2));
+    assert!(!abandons(&all, 1));
 }

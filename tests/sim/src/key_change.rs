@@ -32,8 +32,8 @@ impl World {
         (key, sent_at): (Option<KeyId>, u64),
         mut heartbeat: Box<Heartbeat>,
     ) {
-        if let Some(age) = self.keys.age(to, key) {
-            heartbeat.key_age = age;
+        if let Some(standing) = self.keys.standing(heartbeat.from, to, key) {
+            heartbeat.key = standing;
             return self.hear(to, link, heartbeat);
         }
         self.record_check(keys::check_refusal(self, heartbeat.from, to, sent_at));

@@ -94,7 +94,7 @@ impl ClusterKeys {
         state: &DaemonState,
     ) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
         let next = self.keys.after(step)?;
-        let is_same = next.by_age().eq(self.keys.by_age()) && next.current == self.keys.current;
+        let is_same = next.acts_like(&self.keys);
         // pcsd has checked this before it wrote the files.
         if !is_same && step.would_cut_off(state).is_some() {
             return Err(KeyUseError::WouldCutOff);

@@ -87,8 +87,12 @@ impl Session {
         let (source, _) = source.ok_or(KeyChangeError::NoLocalNode)?;
         let change = Change::sync(&survey, *source, &keys, nonce()?);
         let change = change.map_err(|refusal| nodes.explain(refusal))?;
-        let keeps_old_keys = change.keeps_old_keys();
+        let (keeps_old_keys, abandons_key) =
+            (change.keeps_old_keys(), change.abandons_key(&survey));
         self.change_key(&nodes, change)?;
+        if abandons_key {
+            self.notify(HostProgress::Key(KeyProgress::Abandoned));
+        }
         if keeps_old_keys {
             self.notify(HostProgress::Key(KeyProgress::OldKeysKept { absent: nodes.absent() }));
         } else {

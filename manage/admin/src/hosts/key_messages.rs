@@ -63,6 +63,8 @@ pub enum KeyProgress {
     Confirmed { phase: Phase, hosts: Vec<String> },
     /// The node was not reached. `is_new` is `true` if it cannot have the key.
     LeftOut { node: String, is_new: bool },
+    /// The hosts use an older key than that of the last, unfinished change.
+    Abandoned,
     /// The hosts use one key, but the `absent` nodes cannot be left without the others.
     OldKeysKept { absent: Vec<String> },
 }
@@ -86,6 +88,10 @@ impl fmt::Display for KeyProgress {
                      back, run '{SYNC}' here"
                 )
             }
+            Self::Abandoned => f.write_str(
+                "Warning: the new key of the interrupted change is not in use. To replace the key, \
+                 run 'pcs cluster authkey corosync' again",
+            ),
             Self::OldKeysKept { absent } => write!(
                 f,
                 "Warning: the old keys are still accepted, because {} cannot be left out. Start \

@@ -160,7 +160,7 @@ impl Group {
         let follows = self.follows_at().is_some_and(|at| now >= at);
         let timeout_ms = self.settle_timeout_ms();
         let mut without = self.unready_newcomers(now, &all);
-        without.extend(self.barred_by_key(&all));
+        without.extend(self.newcomers_with_other_key(&all));
         without.extend(self.false_witnesses(now));
         let mut outbid = BTreeSet::new();
         let choice = loop {

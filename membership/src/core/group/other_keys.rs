@@ -1,39 +1,52 @@
-//! Chooses between nodes that refuse each other's cluster key.
+//! Handles the nodes that an unfinished key change has left out.
 //!
-//! A node that was left out of an unfinished key change hears only the hosts that still send with
-//! the old key. These hosts hear both sides. The network is sound, so they do not prefer the larger
-//! set, which would cost a healthy member its place. They keep the nodes that have quorum, and if
-//! none has, those with the newer key.
+//! Such a node would hear the hosts that still send with the old key, and no others. A view with it
+//! would cost those their place. So each host ignores it from the first step of the change, before
+//! any host sends with the new key.
+//!
+//! A node that gets the key later can still hear only some hosts for a while, if it has missed more
+//! than one change. The hosts that hear both sides then keep the side with quorum.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use model::NodeId;
 
 use super::super::agreement::Candidates;
+use super::super::beat::Heartbeat;
 use super::super::peer::Contact;
 use super::Group;
 
 impl Group {
-    /// Returns the nodes without quorum that do not reach a preferred node with another key.
-    pub(super) fn barred_by_key(&self, all: &Candidates) -> BTreeSet<NodeId> {
-        let reached: Vec<(NodeId, &Contact)> =
-            self.contacts().filter(|(node, _)| all.are_connected(self.me.node, *node)).collect();
-        let ages = || reached.iter().map(|(node, contact)| (*node, contact.last.key_age));
-        if ages().all(|(_, age)| age == 0) {
+    /// Returns `true` if a heartbeat must be treated as if its key were refused.
+    ///
+    /// A peer that hears the sender has not taken the first step, so no host has taken the second.
+    /// The sender then reaches all hosts and may join, and it stays for as long as it is a member.
+    pub(super) fn is_locked_out(&self, heartbeat: &Heartbeat) -> bool {
+        let is_heard_by = |(_, peer): (NodeId, &Contact)| {
+            let mut reports = peer.last.contacts.iter();
+            !peer.last.key.is_left_out && reports.any(|report| report.node == heartbeat.from)
+        };
+        heartbeat.key.is_left_out
+            && self.view().is_none_or(|view| !view.members.contains_key(&heartbeat.from))
+            && heartbeat.installed.iter().all(|view| !view.members.contains(&self.me.node))
+            && !self.contacts().any(is_heard_by)
+    }
+
+    /// Returns the newcomers that do not reach a node which has quorum and sends with another key.
+    pub(super) fn newcomers_with_other_key(&self, all: &Candidates) -> BTreeSet<NodeId> {
+        if self.contacts().all(|(_, contact)| contact.last.key.age == 0) {
             return BTreeSet::new();
         }
-        let serving = self.members_with_quorum(&reached);
-        let standing = |(node, age): (NodeId, u8)| (serving.contains(&node), Reverse(age));
-        let gives_way = |one: (NodeId, u8), other: (NodeId, u8)| {
-            one.1 != other.1
-                && !all.are_connected(one.0, other.0)
-                && standing(one) < standing(other)
+        let reached: Vec<(NodeId, &Contact)> =
+            self.contacts().filter(|(node, _)| all.are_connected(self.me.node, *node)).collect();
+        let members = self.members_with_quorum(&reached);
+        let ages = reached.iter().map(|(node, contact)| (*node, contact.last.key.age));
+        let (serving, others): (Vec<_>, Vec<_>) =
+            ages.partition(|(node, _)| members.contains(node));
+        let lacks_one = |(node, age): &(NodeId, u8)| {
+            serving.iter().any(|(one, its_age)| its_age != age && !all.are_connected(*node, *one))
         };
-        ages()
-            .filter(|one| !serving.contains(&one.0) && ages().any(|other| gives_way(*one, other)))
-            .map(|(node, _)| node)
-            .collect()
+        others.into_iter().filter(lacks_one).map(|(node, _)| node).collect()
     }
 
     /// Returns the members of the views with quorum, also those whose daemon has restarted since.
@@ -51,14 +64,20 @@ impl Group {
 mod tests {
     use super::super::super::quorum::VoteRules;
     use super::super::simulation::Net;
-    use super::*;
 
-    /// Returns five stopped nodes. Only node 3 sends with the new key, which nodes 1 and 2 lack.
-    fn interrupted_change() -> Net {
+    /// Returns five stopped nodes. The nodes 1 and 2 were left out, which the hosts `informed` know.
+    fn left_out(informed: &[u32]) -> Net {
         let mut net = Net::new(5, 1, VoteRules::default(), 1);
-        net.with_old_key = BTreeSet::from([1, 2, 4, 5]);
-        net.cut_both(1, 3);
-        net.cut_both(2, 3);
+        net.with_old_key = (1..=5).collect();
+        net.left_out = informed.iter().flat_map(|host| [(1, *host), (2, *host)]).collect();
+        net
+    }
+
+    /// Lets node 3 send with the new key, which the nodes 1 and 2 refuse.
+    fn switched(mut net: Net) -> Net {
+        net.with_old_key.remove(&3);
+        net.cut_one_way(3, 1);
+        net.cut_one_way(3, 2);
         net
     }
 
@@ -67,67 +86,43 @@ mod tests {
         net.run(15_000);
     }
 
-    /// Returns the members 3 to 5, with the nodes 1 and 2 running outside.
-    fn with_late_nodes() -> Net {
-        let mut net = interrupted_change();
-        start(&mut net, &[3, 4, 5], false);
-        net.take_effects(5);
-        start(&mut net, &[1, 2], false);
-        net
-    }
-
-    fn has_kept(net: &mut Net, id: u32) -> bool {
-        let is_kept = net.view(5).contains(&id);
-        is_kept && net.views_seen(5).iter().all(|(_, view)| view.members.contains_key(&NodeId(id)))
-    }
-
     #[test]
-    fn nodes_that_were_left_out_join_only_once_they_reach_all_members() {
-        let mut net = with_late_nodes();
-        assert!(has_kept(&mut net, 3));
-        net.heal();
-        net.run(1_000);
-        assert_eq!(net.view(5), [1, 2, 3, 4, 5]);
-    }
-
-    #[test]
-    fn with_one_key_the_larger_set_wins() {
-        let mut net = with_late_nodes();
-        net.with_old_key.clear();
-        net.run(5_000);
-        assert_eq!(net.view(5), [1, 2, 4, 5]);
-    }
-
-    #[test]
-    fn members_keep_their_place_when_their_daemons_restart() {
-        for restarted in [&[3][..], &[4], &[3, 4]] {
-            let mut net = with_late_nodes();
-            start(&mut net, restarted, true);
-            assert_eq!(net.view(5), [3, 4, 5], "{restarted:?}");
+    fn nodes_that_were_left_out_stay_outside_in_any_order_of_starts() {
+        for first in [[3, 4, 5], [1, 2, 4], [1, 4, 5]] {
+            let mut net = switched(left_out(&[3, 4, 5]));
+            start(&mut net, &first, false);
+            start(&mut net, &(1..=5).filter(|id| !first.contains(id)).collect::<Vec<_>>(), false);
+            net.pause(3, 600);
+            start(&mut net, &[4], true);
+            assert_eq!(net.view(5), [3, 4, 5], "{first:?}");
+            let mut views = net.views_seen(5).into_iter().chain(net.views_seen(4));
+            assert!(views.all(|(_, view)| view.members.keys().all(|id| id.0 >= 3)), "{first:?}");
         }
     }
 
     #[test]
-    fn without_quorum_the_newer_key_wins() {
-        let mut net = with_late_nodes();
-        net.crash(4);
-        net.run(15_000);
-        assert!(has_kept(&mut net, 3));
-
-        let mut net = interrupted_change();
-        start(&mut net, &[1, 2, 3, 4, 5], false);
-        assert_eq!(net.view(5), [3, 4, 5]);
+    fn they_join_and_stay_if_a_host_has_missed_the_first_step() {
+        let mut net = left_out(&[3, 4]);
+        start(&mut net, &[3, 4, 5], false);
+        start(&mut net, &[1, 2], false);
+        assert_eq!(net.view(3), [1, 2, 3, 4, 5]);
+        [4, 5].into_iter().for_each(|id| net.crash(id));
+        net.run(5_000);
+        start(&mut net, &[3], true);
+        assert_eq!(net.view(3), [1, 2, 3]);
     }
 
     #[test]
-    fn the_newer_key_does_not_displace_members_with_quorum() {
-        let mut net = interrupted_change();
-        net.with_old_key.remove(&4);
-        net.cut_both(1, 4);
-        net.cut_both(2, 4);
-        start(&mut net, &[1, 2, 5], false);
-        net.take_effects(5);
-        start(&mut net, &[3, 4], false);
-        assert!(has_kept(&mut net, 1));
+    fn newcomers_displace_a_member_only_if_all_send_with_one_key() {
+        let mut net = switched(left_out(&[]));
+        start(&mut net, &[3, 4, 5], false);
+        start(&mut net, &[1, 2], false);
+        for restarted in [&[][..], &[3], &[4], &[3, 4]] {
+            start(&mut net, restarted, true);
+            assert_eq!(net.view(5), [3, 4, 5], "{restarted:?}");
+        }
+        net.with_old_key.clear();
+        net.run(5_000);
+        assert_eq!(net.view(5), [1, 2, 4, 5]);
     }
 }

@@ -2,7 +2,7 @@
 
 use model::{Monotonic, NodeId};
 
-use super::super::beat::{Heartbeat, heartbeat_interval_ms};
+use super::super::beat::{Heartbeat, KeyStanding, heartbeat_interval_ms};
 use super::super::event::Effect;
 use super::Group;
 
@@ -38,7 +38,7 @@ impl Group {
             to_unlisted: false,
             device: self.own_device_vote(),
             log: self.judge_by_log(&self.proposal.members),
-            key_age: 0,
+            key: KeyStanding::default(),
         }
     }
 

@@ -37,6 +37,8 @@ pub(super) struct Net {
     pub(super) older: Option<(Safeguard, Vec<u32>)>,
     /// The nodes that send with the older of two keys.
     pub(super) with_old_key: BTreeSet<u32>,
+    /// The directions `(from, to)` in which a key change has left the sender out.
+    pub(super) left_out: BTreeSet<(u32, u32)>,
     links: u8,
     wire: BTreeMap<(Monotonic, u64), (u32, u8, Heartbeat)>,
     posted: u64,
@@ -80,6 +82,7 @@ impl Net {
             older: None,
             links,
             with_old_key: BTreeSet::new(),
+            left_out: BTreeSet::new(),
             wire: BTreeMap::new(),
             posted: 0,
             random: fastrand::Rng::with_seed(seed),
@@ -217,9 +220,10 @@ impl Net {
         let mut bytes = Vec::new();
         heartbeat.encode(&mut bytes);
         assert_eq!(Heartbeat::decode(&bytes).as_ref(), Ok(&heartbeat));
-        let heartbeat =
-            Heartbeat { key_age: self.with_old_key.contains(&from).into(), ..heartbeat };
         for to in to {
+            let mut heartbeat = heartbeat.clone();
+            heartbeat.key.age = self.with_old_key.contains(&from).into();
+            heartbeat.key.is_left_out = self.left_out.contains(&(from, to.0));
             let lost = self.cut.contains(&(from, to.0, link.0))
                 || self.random_below(100) < self.loss_percent;
             if lost {

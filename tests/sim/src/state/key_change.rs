@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use membership::core::beat::KeyStanding;
 use membership::key_change::{Change, ChangeId, KEY_BYTES_MIN, Key, Keys, Step};
 use membership::seal::{Cipher, KeyId, Keyring};
 use model::NodeId;
@@ -115,14 +116,22 @@ impl KeyChanges {
         self.daemons.get(&node).map(|daemon| daemon.keyring.current_id())
     }
 
-    /// Returns the age of `key` on the daemon of `node`, or `None` if that refuses it.
-    pub(crate) fn age(&self, node: NodeId, key: Option<KeyId>) -> Option<u8> {
-        self.daemons.get(&node).zip(key).map_or(Some(0), |(daemon, key)| daemon.keyring.age(key))
+    /// Returns the standing of `key` on the daemon of `to`, or `None` if that refuses it.
+    pub(crate) fn standing(
+        &self,
+        from: NodeId,
+        to: NodeId,
+        key: Option<KeyId>,
+    ) -> Option<KeyStanding> {
+        match self.daemons.get(&to).zip(key) {
+            Some((daemon, key)) => daemon.keyring.standing(key, from),
+            None => Some(KeyStanding::default()),
+        }
     }
 
     /// Returns `true` if two daemons accept each other's certificates.
     pub(crate) fn may_connect(&self, one: NodeId, other: NodeId) -> bool {
-        let accepts = |to, from| self.age(to, self.sending_key(from)).is_some();
+        let accepts = |to, from| self.standing(from, to, self.sending_key(from)).is_some();
         accepts(one, other) && accepts(other, one)
     }
 

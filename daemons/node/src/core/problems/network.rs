@@ -240,7 +240,10 @@ impl NodeCore {
         let restart = format!("then restart the cluster on {to}");
         let (kind, setting, remedy) = match why {
             Unreadable::WrongKey => {
-                (ProblemKind::KeyMismatch, "cluster key", sync_key(source.as_deref(), odd))
+                // Members without quorum may be the ones that have missed a change.
+                let is_known = self.view.quorate || fault == FaultySide::Local;
+                let source = source.as_deref().filter(|_| is_known);
+                (ProblemKind::KeyMismatch, "cluster key", sync_key(source, odd))
             }
             Unreadable::OtherCluster => (
                 ProblemKind::ClusterNameMismatch,
