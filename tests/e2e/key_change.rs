@@ -142,7 +142,22 @@ fn interrupted(world: &mut World) -> TestResult {
     unnoticed(world, || world.run_ok(0, &both).map(drop))?;
     ensure(common_key(world)? != second, || "neither change has won".to_owned())?;
     world.until_count(0, DOCTOR, Kind::KeyChangeUnfinished, 0)?;
+    interrupted_without_a_node(world)?;
     world.check_no_fencing(0)
+}
+
+/// Checks that a node that was left out does not join the host that still has its key.
+fn interrupted_without_a_node(world: &mut World) -> TestResult {
+    world.run_ok(2, "pcs cluster stop")?;
+    world.crash(2)?;
+    world.run_ok(1, &format!("mount --bind {KEY} {KEY}"))?;
+    world.expect_failure(0, &format!("{CHANGE} --skip-offline"), &["ser2: ", "unfinished"])?;
+    world.run_ok(1, &format!("umount {KEY}"))?;
+    world.cluster.reboot(2)?;
+    let problem = until_mismatch(world, 1)?;
+    world.run_remedy(0, remedy(&problem))?;
+    world.wait_online(2, 3)?;
+    common_key(world).map(drop)
 }
 
 fn pair(world: &mut World) -> TestResult {
