@@ -30,6 +30,9 @@ pub struct HostState {
     /// The key that remains when the host's last change has ended.
     pub newest: Option<Fingerprint>,
     pub is_changing: bool,
+    /// The nodes that cannot join with an older key than `newest`.
+    #[serde(default)]
+    pub left_out: BTreeSet<NodeId>,
     /// `None` if the cluster is stopped on the host.
     pub daemon: Option<DaemonState>,
 }
@@ -131,12 +134,19 @@ impl Change {
             |key: &Key| survey.hosts.values().any(|host| host.current == key.fingerprint());
         let used = Some(keys.newest()).filter(|key| is_used(key)).unwrap_or(&keys.current);
         let is_other = |other| other != used.fingerprint();
+        let is_apart = |host: &HostState| {
+            let locks_out = host.left_out.iter().any(|node| survey.hosts.contains_key(node));
+            is_other(host.current) || (locks_out && host.newest.is_some_and(is_other))
+        };
         match Self::begin(survey, keys.newest().clone(), nonce) {
             Err(Refusal::TooFewHosts | Refusal::ServesAlone)
-                if survey.hosts.values().any(|host| is_other(host.current)) =>
+                if survey.hosts.values().any(is_apart) =>
             {
                 check_rank(survey, source, is_other)?;
-                Ok(Self::new(survey, used.clone(), nonce, Phase::Switch))
+                let earlier =
+                    survey.hosts.values().flat_map(|host| &host.left_out & &survey.absent);
+                let left_out = earlier.collect();
+                Ok(Self { left_out, ..Self::new(survey, used.clone(), nonce, Phase::Switch) })
             }
             begun => begun,
         }

@@ -142,6 +142,11 @@ impl Keys {
         self.accepted().count() > 1
     }
 
+    /// Returns the nodes that an unfinished change has left out.
+    fn left_out(&self) -> BTreeSet<NodeId> {
+        if self.is_changing() { self.record.left_out.clone() } else { BTreeSet::new() }
+    }
+
     /// Returns `true` if a daemon with these keys treats all packets as one with `other` does.
     pub fn acts_like(&self, other: &Self) -> bool {
         self.current == other.current
@@ -152,8 +157,8 @@ impl Keys {
     /// Describes these keys to the command, together with the state of the host's `daemon`.
     pub fn state(&self, daemon: Option<DaemonState>) -> HostState {
         let (current, is_changing) = (self.current.fingerprint(), self.is_changing());
-        let newest = Some(self.newest().fingerprint());
-        HostState { last_change: self.record.id, current, newest, is_changing, daemon }
+        let (newest, left_out) = (Some(self.newest().fingerprint()), self.left_out());
+        HostState { last_change: self.record.id, current, newest, is_changing, left_out, daemon }
     }
 
     /// Returns the keys for the heartbeats of the cluster `name`.
@@ -189,7 +194,7 @@ impl Keys {
                 let kept = self.by_age().filter(|kept| *kept != key && kept.is_usable());
                 let keys = kept.chain([key]).cloned().collect();
                 // A node that an earlier change has left out joins once it sends with the new key.
-                let left_out = &self.record.left_out | left_out;
+                let left_out = &self.left_out() | left_out;
                 next.record = ChangeRecord { id: *id, keys, left_out };
             }
             Step::Switch { .. } if is_known => next.current = self.newest().clone(),

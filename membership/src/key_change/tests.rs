@@ -215,3 +215,20 @@ fn a_sync_from_a_host_that_has_missed_a_change_reports_that_it_abandons_its_key(
     all.hosts.remove(&NodeId(2));
     assert!(!abandons(&all, 1));
 }
+
+#[test]
+fn a_sync_among_too_few_hosts_admits_the_one_that_was_left_out_and_no_absent_one() {
+    let mut hosts = [unfinished(1, 1), keys(1)];
+    hosts[0].record.left_out = [2, 3].map(NodeId).into();
+    complete(Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).unwrap(), &mut hosts);
+    assert!(!standing(&hosts[0], 1, 2).unwrap().is_left_out);
+    assert_eq!(hosts[1].record.left_out, [NodeId(3)].into());
+}
+
+#[test]
+fn an_interrupted_sync_of_the_present_key_leaves_nobody_out_of_the_next_change() {
+    let sync = Change::sync(&survey(&[keys(1)], None, 1), NodeId(1), &keys(1), 0).unwrap();
+    let host = keys(1).after(&sync.step()).unwrap();
+    let next = Change::begin(&survey(&[host.clone(), keys(1)], None, 0), key(2), 0).unwrap();
+    assert!(!standing(&host.after(&next.step()).unwrap(), 1, 2).unwrap().is_left_out);
+}

@@ -19,17 +19,18 @@ use super::Group;
 impl Group {
     /// Returns `true` if a heartbeat must be treated as if its key were refused.
     ///
-    /// A peer that hears the sender has not taken the first step, so no host has taken the second.
-    /// The sender then reaches all hosts and may join, and it stays for as long as it is a member.
+    /// A host that has missed the first step admits the sender, and the others follow it. No host has
+    /// taken the second step then, so the sender reaches all. It stays for as long as it is a member.
     pub(super) fn is_locked_out(&self, heartbeat: &Heartbeat) -> bool {
         let is_heard_by = |(_, peer): (NodeId, &Contact)| {
             let mut reports = peer.last.contacts.iter();
             !peer.last.key.is_left_out && reports.any(|report| report.node == heartbeat.from)
         };
-        heartbeat.key.is_left_out
-            && self.view().is_none_or(|view| !view.members.contains_key(&heartbeat.from))
-            && heartbeat.installed.iter().all(|view| !view.members.contains(&self.me.node))
-            && !self.contacts().any(is_heard_by)
+        let is_member = || match self.view() {
+            Some(view) => view.members.contains_key(&heartbeat.from),
+            None => heartbeat.installed.iter().any(|view| view.members.contains(&self.me.node)),
+        };
+        heartbeat.key.is_left_out && !is_member() && !self.contacts().any(is_heard_by)
     }
 
     /// Returns the newcomers that do not reach a node which has quorum and sends with another key.
@@ -110,6 +111,19 @@ mod tests {
         net.run(5_000);
         start(&mut net, &[3], true);
         assert_eq!(net.view(3), [1, 2, 3]);
+    }
+
+    #[test]
+    fn a_frozen_node_that_was_left_out_does_not_return_with_its_old_view() {
+        let mut net = left_out(&[]);
+        start(&mut net, &[1, 2, 3, 4, 5], false);
+        (2..=5).for_each(|id| net.cut_both(1, id));
+        net.pause(1, 5_000);
+        net.run(4_900);
+        net.left_out = (2..=5).map(|host| (1, host)).collect();
+        net.heal();
+        net.run(15_000);
+        assert_eq!(net.view(5), [2, 3, 4, 5]);
     }
 
     #[test]
