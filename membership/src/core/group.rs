@@ -317,10 +317,7 @@ impl Group {
             return;
         }
         if self.is_locked_out(&heartbeat) {
-            let address = self.conf.nodes.get(&from).and_then(|node| node.addresses.get(&link));
-            let address = address.cloned().unwrap_or_default();
-            self.on_unreadable_packet(now, address, Some(from), Unreadable::WrongKey, out);
-            return;
+            return self.report_locked_out(now, from, link, out);
         }
         if heartbeat.to_unlisted {
             self.on_removal_notice(now, &heartbeat, out);

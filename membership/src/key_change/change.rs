@@ -128,8 +128,11 @@ impl Change {
     /// # Errors
     /// Like [`Self::begin`]. Also refuses if it is `source` that has missed a change.
     pub fn sync(survey: &Survey, source: NodeId, keys: &Keys, nonce: u64) -> Result<Self, Refusal> {
-        let is_refused = |used| keys.accepted().all(|key| key.fingerprint() != used);
-        check_rank(survey, source, is_refused)?;
+        let lacks = |wanted| keys.accepted().all(|key| key.fingerprint() != wanted);
+        check_rank(survey, source, |host| {
+            lacks(host.current)
+                || (host.left_out.contains(&source) && host.newest.is_some_and(lacks))
+        })?;
         let is_used =
             |key: &Key| survey.hosts.values().any(|host| host.current == key.fingerprint());
         let used = Some(keys.newest()).filter(|key| is_used(key)).unwrap_or(&keys.current);
@@ -142,7 +145,7 @@ impl Change {
             Err(Refusal::TooFewHosts | Refusal::ServesAlone)
                 if survey.hosts.values().any(is_apart) =>
             {
-                check_rank(survey, source, is_other)?;
+                check_rank(survey, source, |host| is_other(host.current))?;
                 let earlier =
                     survey.hosts.values().flat_map(|host| &host.left_out & &survey.absent);
                 let left_out = earlier.collect();
@@ -198,14 +201,14 @@ impl Change {
     }
 }
 
-/// Checks that no host ranks above `source` and uses a key for which `differs` holds.
+/// Checks that no host ranks above `source` and `differs` from it.
 fn check_rank(
     survey: &Survey,
     source: NodeId,
-    differs: impl Fn(Fingerprint) -> bool,
+    differs: impl Fn(&HostState) -> bool,
 ) -> Result<(), Refusal> {
     let own_rank = survey.hosts.get(&source).map(HostState::rank);
-    let is_ahead = |host: &HostState| Some(host.rank()) > own_rank && differs(host.current);
+    let is_ahead = |host: &HostState| Some(host.rank()) > own_rank && differs(host);
     let ahead = survey.hosts.iter().filter(|(_, host)| is_ahead(host));
     match ahead.rev().max_by_key(|(_, host)| host.rank()) {
         Some((node, _)) => Err(Refusal::NewerKeyOn(*node)),

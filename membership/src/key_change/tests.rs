@@ -220,6 +220,8 @@ fn a_sync_from_a_host_that_has_missed_a_change_reports_that_it_abandons_its_key(
 fn a_sync_among_too_few_hosts_admits_the_one_that_was_left_out_and_no_absent_one() {
     let mut hosts = [unfinished(1, 1), keys(1)];
     hosts[0].record.left_out = [2, 3].map(NodeId).into();
+    let refusal = Change::sync(&survey(&hosts, None, 0), NodeId(2), &hosts[1], 0).err();
+    assert_eq!(refusal, Some(Refusal::NewerKeyOn(NodeId(1))));
     complete(Change::sync(&survey(&hosts, None, 3), NodeId(1), &hosts[0], 0).unwrap(), &mut hosts);
     assert!(!standing(&hosts[0], 1, 2).unwrap().is_left_out);
     assert_eq!(hosts[1].record.left_out, [NodeId(3)].into());

@@ -87,12 +87,12 @@ impl Session {
         let (source, _) = source.ok_or(KeyChangeError::NoLocalNode)?;
         let change = Change::sync(&survey, *source, &keys, nonce()?);
         let change = change.map_err(|refusal| nodes.explain(refusal))?;
-        let (keeps_old_keys, abandons_key) =
-            (change.keeps_old_keys(), change.abandons_key(&survey));
-        self.change_key(&nodes, change)?;
-        if abandons_key {
+        // A repetition after a failure would no longer see the interrupted change.
+        if change.abandons_key(&survey) {
             self.notify(HostProgress::Key(KeyProgress::Abandoned));
         }
+        let keeps_old_keys = change.keeps_old_keys();
+        self.change_key(&nodes, change)?;
         if keeps_old_keys {
             self.notify(HostProgress::Key(KeyProgress::OldKeysKept { absent: nodes.absent() }));
         } else {

@@ -63,7 +63,7 @@ pub enum KeyProgress {
     Confirmed { phase: Phase, hosts: Vec<String> },
     /// The node was not reached. `is_new` is `true` if it cannot have the key.
     LeftOut { node: String, is_new: bool },
-    /// The hosts use an older key than that of the last, unfinished change.
+    /// The hosts will use another key than that of the last, unfinished change.
     Abandoned,
     /// The hosts use one key, but the `absent` nodes cannot be left without the others.
     OldKeysKept { absent: Vec<String> },
@@ -89,7 +89,7 @@ impl fmt::Display for KeyProgress {
                 )
             }
             Self::Abandoned => f.write_str(
-                "Warning: the new key of the interrupted change is not in use. To replace the key, \
+                "Warning: the key of the interrupted change will not be used. To replace the key, \
                  run 'pcs cluster authkey corosync' again",
             ),
             Self::OldKeysKept { absent } => write!(

@@ -9,10 +9,12 @@
 
 use std::collections::BTreeSet;
 
-use model::NodeId;
+use model::group::LinkId;
+use model::{Monotonic, NodeId};
 
 use super::super::agreement::Candidates;
 use super::super::beat::Heartbeat;
+use super::super::event::{Effect, FaultySide, Unreadable, Warning};
 use super::super::peer::Contact;
 use super::Group;
 
@@ -31,6 +33,22 @@ impl Group {
             None => heartbeat.installed.iter().any(|view| view.members.contains(&self.me.node)),
         };
         heartbeat.key.is_left_out && !is_member() && !self.contacts().any(is_heard_by)
+    }
+
+    /// Warns of a heartbeat that was locked out. Its sender is the one that lacks the key.
+    pub(super) fn report_locked_out(
+        &mut self,
+        now: Monotonic,
+        from: NodeId,
+        link: LinkId,
+        out: &mut Vec<Effect>,
+    ) {
+        let Some(sender) = self.conf.nodes.get(&from) else { return };
+        let node = sender.name.to_string();
+        let address = sender.addresses.get(&link).cloned().unwrap_or_default();
+        let (why, fault) = (Unreadable::WrongKey, FaultySide::Remote);
+        self.unreadable_peers.insert(from);
+        self.warn(now, Warning::Unreadable { node, address, why, fault }, out);
     }
 
     /// Returns the newcomers that do not reach a node which has quorum and sends with another key.
