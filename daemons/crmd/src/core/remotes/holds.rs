@@ -10,7 +10,7 @@
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{AgentAction, NodeId, NodeName, ResourceId, Safeguard, base_id};
+use model::{AgentAction, NodeId, ResourceId, Safeguard, base_id};
 
 use super::facts::Facts;
 use super::premature_stops::{activates, premature_stops};
@@ -28,17 +28,25 @@ use crate::core::task::Task;
 /// before it stops their resources.
 const TAKEOVER_MS: u64 = 3_000;
 
-/// A remote node that may run resources, and has not reported them to this DC.
+/// The resources that remote nodes may run without having reported them to this DC.
 #[derive(Debug)]
-struct UnknownRemote<'a> {
-    node: NodeId,
+struct Unreported<'a> {
     /// The resources that could be active there, and their relatives. `None` stands for all.
     resources: Option<BTreeSet<&'a str>>,
     /// The `clone-max` from which a clone can have an instance on every node.
     node_count: usize,
 }
 
-impl UnknownRemote<'_> {
+impl Unreported<'_> {
+    /// Combines the resources of two nodes.
+    fn union(self, other: Self) -> Self {
+        let resources = self.resources.zip(other.resources).map(|(mut all, more)| {
+            all.extend(more);
+            all
+        });
+        Self { resources, ..self }
+    }
+
     fn covers(&self, resource: &str) -> bool {
         self.resources.as_ref().is_none_or(|all| all.contains(resource))
     }
@@ -91,7 +99,8 @@ impl Facts<'_> {
         self.remotes.listed().filter(is_unaccounted)
     }
 
-    fn unknown_remotes(&self) -> Vec<UnknownRemote<'_>> {
+    /// Returns the remote nodes that may run resources, and have not reported them to this DC.
+    fn unknown_remotes(&self) -> BTreeMap<NodeId, Unreported<'_>> {
         // A missing remote node counts even before it has a deadline.
         let awaited = self.remotes.listed().filter(|(node, remote)| {
             self.is_missing(*node)
@@ -105,11 +114,11 @@ impl Facts<'_> {
         let unreported = self.unknown_members().filter(is_awaited);
         let unreported = unreported.filter_map(|node| Some((node, self.remotes.get(node)?)));
         let all = awaited.chain(self.unaccounted_remotes()).chain(unreported);
+        let node_count = LazyCell::new(|| self.count_hosts());
         all.filter(|_| Safeguard::AwaitRemoteNodes.is_enabled())
-            .map(|(node, remote)| UnknownRemote {
-                node,
-                resources: self.possible_resources(node, remote),
-                node_count: self.count_hosts(),
+            .map(|(node, remote)| {
+                let resources = self.possible_resources(node, remote);
+                (node, Unreported { resources, node_count: *node_count })
             })
             .collect()
     }
@@ -169,7 +178,7 @@ impl Facts<'_> {
         let is_needless = |probe: &&GraphAction| {
             executing_node(probe).is_some_and(|node| {
                 booting.contains(&node)
-                    || unknown.iter().any(|one| one.node == node && !one.endangers(probe))
+                    || unknown.get(&node).is_some_and(|one| !one.endangers(probe))
             })
         };
         let probes = graph.actions.values().filter(|one| one.is_probe());
@@ -330,14 +339,16 @@ impl Facts<'_> {
             return BTreeSet::new();
         }
         let needed = self.needed_for_connections(graph);
+        let nodes: BTreeSet<NodeId> = unknown.keys().copied().collect();
+        let unreported = unknown.into_values().reduce(Unreported::union);
         select(&|action| {
             use AgentAction::{MigrateTo, Promote, Start};
             let is_unsafe = matches!(action.task, Task::Agent(Start | Promote | MigrateTo))
                 && action.resource.as_ref().is_some_and(|resource| resource.class != "stonith")
-                && (all_leave || unknown.iter().any(|one| one.endangers(action)));
+                && (all_leave || unreported.as_ref().is_some_and(|all| all.endangers(action)));
             // A failed probe would end the transition, and with it the record of what waits.
-            let lacks_connection = action.is_probe()
-                && unknown.iter().any(|one| executing_node(action) == Some(one.node));
+            let lacks_connection = executing_node(action).is_some_and(|node| nodes.contains(&node))
+                && action.is_probe();
             (is_unsafe || lacks_connection) && !needed.contains(&action.id)
         })
     }
@@ -355,28 +366,36 @@ impl Facts<'_> {
                     && (stays || self.needs_router(node))
             })
         };
-        graph.with_inputs(graph.actions.values().filter(connects).map(|one| one.id).collect())
+        let may_connect = |action: &&GraphAction| {
+            matches!(action.task, Task::Agent(AgentAction::Start | AgentAction::MigrateTo))
+        };
+        let connecting = graph.actions.values().filter(may_connect).filter(connects);
+        graph.with_inputs(connecting.map(|one| one.id).collect())
     }
 
-    /// Returns the resources whose start, promotion or migration waits until a remote node is known.
-    pub(super) fn resources_held_for(&self, name: &NodeName) -> Vec<ResourceId> {
-        let node = self.remotes.id(name.as_str());
-        let all = self.unknown_remotes();
-        let Some(unknown) = all.iter().find(|one| Some(one.node) == node) else {
-            return Vec::new();
-        };
-        let mut held: BTreeSet<&str> = BTreeSet::new();
+    /// Returns the resources whose start, promotion or migration waits until a remote node is known,
+    /// for each such node.
+    pub(super) fn held_resources(&self) -> BTreeMap<NodeId, Vec<ResourceId>> {
+        let unknown = self.unknown_remotes();
+        if unknown.is_empty() {
+            return BTreeMap::new();
+        }
+        let mut waiting: Vec<&GraphAction> = Vec::new();
         for runner in self.transitions.runners().filter(|one| one.aborted().is_none()) {
             let needed = self.needed_for_connections(runner.graph());
-            let waiting = runner.actions_in(ActionState::Waiting).filter(|one| {
-                activates(one) && unknown.endangers(one) && !needed.contains(&one.id)
-            });
-            held.extend(waiting.filter_map(GraphAction::base_id));
+            let all = runner.actions_in(ActionState::Waiting);
+            waiting.extend(all.filter(|one| activates(one) && !needed.contains(&one.id)));
         }
         let is_start = |key: &&OperationKey| !key.is_cancellation && key.operation.may_activate();
         let deferred = self.transitions.deferred().filter(is_start);
         let deferred = deferred.map(|key| base_id(key.resource.as_str()));
-        held.extend(deferred.filter(|id| unknown.covers(id) && self.remotes.id(id).is_none()));
-        held.into_iter().map(ResourceId::from).collect()
+        let deferred: Vec<&str> = deferred.filter(|id| self.remotes.id(id).is_none()).collect();
+        let held_for = |(node, unreported): (NodeId, Unreported<'_>)| {
+            let planned = waiting.iter().filter(|one| unreported.endangers(one));
+            let mut held: BTreeSet<&str> = planned.filter_map(|one| one.base_id()).collect();
+            held.extend(deferred.iter().filter(|id| unreported.covers(id)));
+            (node, held.into_iter().map(ResourceId::from).collect())
+        };
+        unknown.into_iter().map(held_for).collect()
     }
 }

@@ -5,6 +5,7 @@
 //! Neither happens while [`super::surveys`] finds a member that reaches the node. That time does not
 //! run while the start of the connection waits for a fencing.
 
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -271,20 +272,24 @@ impl Facts<'_> {
         self.config.document().is_some_and(|all| all.find_id(container.as_str()).is_some())
     }
 
-    pub(in crate::core) fn remote_waits(&self, now: Now) -> impl Iterator<Item = Waiting> {
+    pub(in crate::core) fn remote_waits(&self, now: Now) -> Vec<Waiting> {
+        let held = LazyCell::new(|| self.held_resources());
+        let held_for = |remote: &Remote| {
+            let node = self.remotes.id(remote.name().as_str());
+            node.and_then(|node| held.get(&node)).cloned().unwrap_or_default()
+        };
         let without_router = self.awaited_remotes().filter(|(remote, _)| remote.route().is_none());
-        let unaccounted =
-            self.unaccounted_remotes().map(move |(_, remote)| Waiting::UnknownRemoteNode {
-                node: remote.name().clone(),
-                waiting: self.resources_held_for(remote.name()),
-            });
+        let unaccounted = self.unaccounted_remotes().map(|(_, remote)| {
+            Waiting::UnknownRemoteNode { node: remote.name().clone(), waiting: held_for(remote) }
+        });
         without_router
-            .map(move |(remote, due)| Waiting::RemoteNode {
+            .map(|(remote, due)| Waiting::RemoteNode {
                 node: remote.name().clone(),
                 remaining_ms: due.since(now.monotonic),
-                waiting: self.resources_held_for(remote.name()),
+                waiting: held_for(remote),
             })
             .chain(unaccounted)
+            .collect()
     }
 
     /// Returns the fencings of remote nodes that wait because no node can be a router, but one soon

@@ -107,23 +107,21 @@ impl Facts<'_> {
         let remote = self.remotes.get(node).filter(|one| one.container().is_none());
         let Some((remote, router)) = remote.zip(self.router(node)) else { return };
         let resource = ResourceId::from(remote.name().as_str());
-        // The failure of a move that is merely undone must keep the connection from that target.
-        let has_moved = !ends_with(self.status(), router, resource.as_str(), "migrate_to");
-        let has_failed = |other: &NodeId| {
-            let last = history(self.status(), *other, resource.as_str())
-                .and_then(|all| newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry)));
-            last.is_some_and(|last| {
-                !has_succeeded(last)
-                    && (is_recurring(last)
-                        || is_operation(last, "start")
-                        || (has_moved && is_operation(last, "migrate_from")))
-            })
+        let last_on =
+            |node: NodeId| self.resource_history(node, &resource).and_then(last_operation);
+        let router_ends_with =
+            |operation| last_on(router).is_some_and(|last| is_done(last, operation));
+        let has_failed = |last: &Element| {
+            // The failure of a move that is merely undone must keep the connection from that target.
+            !has_succeeded(last)
+                && (is_recurring(last)
+                    || is_operation(last, "start")
+                    || (is_operation(last, "migrate_from") && !router_ends_with("migrate_to")))
         };
-        let was_started = ends_with(self.status(), router, resource.as_str(), "start");
         let is_outdated = |other: &NodeId| {
-            has_failed(other)
-                || (was_started
-                    && ends_with(self.status(), *other, resource.as_str(), "migrate_to"))
+            last_on(*other).is_some_and(|last| {
+                has_failed(last) || (is_done(last, "migrate_to") && router_ends_with("start"))
+            })
         };
         let members = self.nodes.cluster_view().members.keys().copied();
         let former = members.filter(|other| *other != router && self.members.is_responsive(*other));
@@ -172,9 +170,17 @@ impl Facts<'_> {
 /// Returns `true` if a successful `operation` is the last one of a resource on a node, apart from
 /// recurring monitors.
 fn ends_with(section: &Element, node: NodeId, resource: &str, operation: &str) -> bool {
-    history(section, node, resource)
-        .and_then(|all| newest(all, |entry| !is_recurring(entry) || !has_succeeded(entry)))
-        .is_some_and(|last| is_operation(last, operation) && has_succeeded(last))
+    let last = history(section, node, resource).and_then(last_operation);
+    last.is_some_and(|last| is_done(last, operation))
+}
+
+/// Returns the newest entry of a history that is not a successful recurring monitor.
+fn last_operation(history: &Element) -> Option<&Element> {
+    newest(history, |entry| !is_recurring(entry) || !has_succeeded(entry))
+}
+
+fn is_done(entry: &Element, operation: &str) -> bool {
+    is_operation(entry, operation) && has_succeeded(entry)
 }
 
 pub(super) fn is_operation(entry: &Element, operation: &str) -> bool {
