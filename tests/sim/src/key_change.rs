@@ -65,17 +65,6 @@ impl World {
         self.keys.requests.sort_by_key(|request| !request.is_written());
     }
 
-    /// Gives a node that was given up the key of the nodes that serve, if it could not reach them
-    /// otherwise. With only watchdogs, the manual asks for that before the cluster starts there.
-    pub(crate) fn give_key_before_boot(&mut self, node: NodeId) {
-        let serving = self.ids().into_iter().find(|other| self.reports_service(*other));
-        let source = serving.filter(|source| !self.keys.may_connect(node, *source));
-        if let Some(keys) = source.and_then(|source| self.keys.files.get(&source).cloned()) {
-            self.keys.files.insert(node, keys);
-            self.keys.included.remove(&node);
-        }
-    }
-
     fn type_key_command(&mut self) {
         let (is_settled, is_calm, hosts) = (self.keys.is_settled(), self.calm, self.ids());
         let is_idle = self.keys.requests.is_empty();

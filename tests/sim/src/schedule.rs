@@ -309,7 +309,6 @@ impl World {
         self.note(|| "calm".to_owned());
         self.calm = true;
         for node in std::mem::take(&mut self.operator.kept_off) {
-            self.give_key_before_boot(node);
             self.boot_later(node);
         }
         self.cut.values_mut().for_each(|faults| *faults = 1);
