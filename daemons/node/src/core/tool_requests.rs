@@ -524,7 +524,7 @@ impl NodeCore {
     /// fail, because their outcome is unknown.
     pub(super) fn redirect_pending_requests(&mut self, now: Now, out: &mut Vec<Output>) {
         for id in self.pending_requests.dc_changed(now.monotonic) {
-            let text = "this node has lost contact with the DC; check whether the change was \
+            let text = "the DC has changed or is out of reach; check whether the change was \
                         made, then try again";
             let outcome = Outcome::refused(ExitCode::Indeterminate, text);
             out.push(Output::Reply { id, outcome });
