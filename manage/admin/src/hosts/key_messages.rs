@@ -65,7 +65,7 @@ pub enum KeyProgress {
     LeftOut { node: String, is_new: bool },
     /// The hosts will use another key than that of the last, unfinished change.
     Abandoned,
-    /// The hosts use one key, but the `absent` nodes cannot be left without the others.
+    /// The hosts use one key, and still accept the old ones for the sake of the `absent` nodes.
     OldKeysKept { absent: Vec<String> },
 }
 

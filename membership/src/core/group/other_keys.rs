@@ -1,7 +1,7 @@
 //! Handles the nodes that an unfinished key change has left out.
 //!
-//! Such a node would hear the hosts that still send with the old key, and no others. A view with it
-//! would cost those their place. So each host ignores it from the first step of the change, before
+//! Such a node would hear only the hosts that still send with the old key, so a view with it would
+//! exclude the other hosts. Each host therefore ignores it from the first step of the change, before
 //! any host sends with the new key.
 //!
 //! A node that gets the key later can still hear only some hosts for a while, if it has missed more
