@@ -43,6 +43,11 @@ impl HostState {
         self.daemon.as_ref().is_some_and(|daemon| daemon.is_quorate)
     }
 
+    /// Returns the key with which `node` can join this host.
+    fn key_required_of(&self, node: NodeId) -> Fingerprint {
+        self.newest.filter(|_| self.left_out.contains(&node)).unwrap_or(self.current)
+    }
+
     /// Returns a value that is greater for a host whose key is more likely the cluster's.
     fn rank(&self) -> (bool, u64) {
         (self.is_quorate(), self.last_change.number)
@@ -74,6 +79,9 @@ pub enum Refusal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Phase {
     Accept,
+    /// Repeats the first step, which a host refuses if a node that was left out has joined meanwhile.
+    /// A host whose cluster is stopped could not notice that when it switches.
+    Check,
     Switch,
     Finish,
 }
@@ -82,7 +90,7 @@ impl Phase {
     /// Returns the time to wait before the first request of this phase.
     pub fn delay_ms(self) -> u64 {
         match self {
-            Self::Accept | Self::Switch => 0,
+            Self::Accept | Self::Check | Self::Switch => 0,
             Self::Finish => DRAIN_MS,
         }
     }
@@ -121,38 +129,47 @@ impl Change {
 
     /// Begins a change to the newest key of the host `source`, which has `keys`.
     ///
-    /// If the absent nodes cannot be left with their key, the hosts only agree on a key that is
-    /// already in use, and drop no other. So the hosts that remain after a disaster can always hear
-    /// each other again.
+    /// If the absent nodes cannot be left with their key, the hosts only [reunite](Self::reunite).
     ///
     /// # Errors
     /// Like [`Self::begin`]. Also refuses if it is `source` that has missed a change.
     pub fn sync(survey: &Survey, source: NodeId, keys: &Keys, nonce: u64) -> Result<Self, Refusal> {
         let lacks = |wanted| keys.accepted().all(|key| key.fingerprint() != wanted);
         check_rank(survey, source, |host| {
-            lacks(host.current)
-                || (host.left_out.contains(&source) && host.newest.is_some_and(lacks))
+            lacks(host.current) || lacks(host.key_required_of(source))
         })?;
-        let is_used =
-            |key: &Key| survey.hosts.values().any(|host| host.current == key.fingerprint());
-        let used = Some(keys.newest()).filter(|key| is_used(key)).unwrap_or(&keys.current);
-        let is_other = |other| other != used.fingerprint();
-        let is_apart = |host: &HostState| {
-            let locks_out = host.left_out.iter().any(|node| survey.hosts.contains_key(node));
-            is_other(host.current) || (locks_out && host.newest.is_some_and(is_other))
-        };
         match Self::begin(survey, keys.newest().clone(), nonce) {
-            Err(Refusal::TooFewHosts | Refusal::ServesAlone)
-                if survey.hosts.values().any(is_apart) =>
-            {
-                check_rank(survey, source, |host| is_other(host.current))?;
-                let earlier =
-                    survey.hosts.values().flat_map(|host| &host.left_out & &survey.absent);
-                let left_out = earlier.collect();
-                Ok(Self { left_out, ..Self::new(survey, used.clone(), nonce, Phase::Switch) })
+            Err(refusal @ (Refusal::TooFewHosts | Refusal::ServesAlone)) => {
+                Self::reunite(survey, source, keys, nonce)?.ok_or(refusal)
             }
             begun => begun,
         }
+    }
+
+    /// Begins a change that lets the hosts hear each other, or returns `None` if they already do.
+    ///
+    /// It uses a key with which a host already sends, drops no key, and leaves no further node out.
+    /// So it needs no majority, and the hosts that remain after a disaster can always take it.
+    fn reunite(
+        survey: &Survey,
+        source: NodeId,
+        keys: &Keys,
+        nonce: u64,
+    ) -> Result<Option<Self>, Refusal> {
+        let hosts = || survey.hosts.values();
+        let is_in_use = hosts().any(|host| host.current == keys.newest().fingerprint());
+        let key = if is_in_use { keys.newest() } else { &keys.current };
+        let wanted = key.fingerprint();
+        let admits_all = |host: &HostState| {
+            host.current == wanted
+                && survey.hosts.keys().all(|node| host.key_required_of(*node) == wanted)
+        };
+        if hosts().all(admits_all) {
+            return Ok(None);
+        }
+        check_rank(survey, source, |host| host.current != wanted)?;
+        let left_out = hosts().flat_map(|host| &host.left_out & &survey.absent).collect();
+        Ok(Some(Self { left_out, ..Self::new(survey, key.clone(), nonce, Phase::Switch) }))
     }
 
     /// Returns `true` if the change ends before the hosts drop their other keys.
@@ -182,7 +199,7 @@ impl Change {
     pub fn step(&self) -> Step {
         let id = self.id;
         match self.phase {
-            Phase::Accept => {
+            Phase::Accept | Phase::Check => {
                 Step::Accept { id, key: self.key.clone(), left_out: self.left_out.clone() }
             }
             Phase::Switch => Step::Switch { id, hosts: self.hosts.clone() },
@@ -196,7 +213,11 @@ impl Change {
         if !self.pending.is_empty() || self.phase == self.last_phase {
             return;
         }
-        self.phase = if self.phase == Phase::Accept { Phase::Switch } else { Phase::Finish };
+        self.phase = match self.phase {
+            Phase::Accept if !self.left_out.is_empty() => Phase::Check,
+            Phase::Accept | Phase::Check => Phase::Switch,
+            Phase::Switch | Phase::Finish => Phase::Finish,
+        };
         self.pending.clone_from(&self.hosts);
     }
 }

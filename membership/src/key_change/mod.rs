@@ -12,7 +12,8 @@
 //! the steps of earlier changes.
 //!
 //! The first step also names the nodes that are off and left out. From then on they cannot join with
-//! the old key; see `core::group::other_keys`.
+//! the old key; see `core::group::other_keys`. One may join through a host that has yet to take that
+//! step, so the step is repeated before the second one.
 //!
 //! [`Keys`] holds the rules of one host, which apply both to its files and to its running daemon.
 //! [`Change`] holds the rules of the command.

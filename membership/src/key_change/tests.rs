@@ -234,3 +234,15 @@ fn an_interrupted_sync_of_the_present_key_leaves_nobody_out_of_the_next_change()
     let next = Change::begin(&survey(&[host.clone(), keys(1)], None, 0), key(2), 0).unwrap();
     assert!(!standing(&host.after(&next.step()).unwrap(), 1, 2).unwrap().is_left_out);
 }
+
+#[test]
+fn no_host_switches_if_a_node_that_was_left_out_has_joined_during_the_first_step() {
+    let mut change = Change::begin(&survey(&[keys(1), keys(1)], None, 1), key(2), 0).unwrap();
+    [1, 2].into_iter().for_each(|host| change.confirm(NodeId(host)));
+    // The first host is stopped, so only the second one hears the third node.
+    change.confirm(NodeId(1));
+    assert!(matches!(change.step(), Step::Accept { .. }));
+    assert_eq!(change.step().would_cut_off(&quorate(&[2, 3])), Some(NodeId(3)));
+    change.confirm(NodeId(2));
+    assert_eq!(change.phase(), Some(Phase::Switch));
+}

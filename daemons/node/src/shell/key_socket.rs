@@ -47,8 +47,8 @@ pub(super) enum KeyUseError {
     TooShort(#[from] KeyTooShort),
     #[error(transparent)]
     Trust(#[from] TrustError),
-    #[error("a node that was left out has just started")]
-    WouldCutOff,
+    #[error("{0} was left out, but has just started")]
+    WouldCutOff(String),
 }
 
 /// The keys in use, and the requests to change them.
@@ -92,12 +92,13 @@ impl ClusterKeys {
         &mut self,
         step: &Step,
         state: &DaemonState,
+        name_of: impl Fn(NodeId) -> String,
     ) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
         let next = self.keys.after(step)?;
         let is_same = next.acts_like(&self.keys);
         // pcsd has checked this before it wrote the files.
-        if !is_same && step.would_cut_off(state).is_some() {
-            return Err(KeyUseError::WouldCutOff);
+        if let Some(node) = step.would_cut_off(state).filter(|_| !is_same) {
+            return Err(KeyUseError::WouldCutOff(name_of(node)));
         }
         let credentials = if is_same { None } else { Some(self.derive(&next)?) };
         self.keys = next;
@@ -144,4 +145,32 @@ async fn serve(mut client: UnixStream, daemon: &mpsc::Sender<KeyRequest>) -> io:
     daemon.send(KeyRequest { step, reply }).await.map_err(io::Error::other)?;
     let response = serde_json::to_vec(&response.await.map_err(io::Error::other)?)?;
     tokio::time::timeout(CLIENT_TIMEOUT, client.write_all(&response)).await?
+}
+
+#[cfg(test)]
+mod tests {
+    use membership::key_change::{ChangeId, Key};
+
+    use super::*;
+
+    #[test]
+    fn a_step_that_would_cut_off_a_running_node_is_refused_and_changes_nothing() {
+        let keys = Keys { current: Key(vec![1; 128]), ..Keys::default() };
+        let (me, name, requests) = (NodeId(1), "web".to_owned(), mpsc::channel(1).1);
+        let mut held = ClusterKeys { keys, me, name, cipher: Cipher::default(), requests };
+        let id = ChangeId { number: 1, nonce: 0 };
+        let accept = Step::Accept { id, key: Key(vec![2; 128]), left_out: [NodeId(3)].into() };
+        let mut take = |step: &Step, may_run: &[u32]| {
+            let may_run = may_run.iter().copied().map(NodeId).collect();
+            let state = DaemonState { may_run, ..DaemonState::default() };
+            let taken = held.take(step, &state, |node| format!("n{node}"));
+            taken.map(|credentials| credentials.is_some()).map_err(|error| error.to_string())
+        };
+        let refusal = Err("n3 was left out, but has just started".to_owned());
+        for step in [accept, Step::Switch { id, hosts: [me].into() }] {
+            assert_eq!(take(&step, &[1, 3]), refusal);
+            assert_eq!(take(&step, &[1]), Ok(true));
+            assert_eq!(take(&step, &[1]), Ok(false), "a repetition has no effect");
+        }
+    }
 }

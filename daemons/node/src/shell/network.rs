@@ -177,7 +177,8 @@ impl Network {
         let state = core.key_change_state(&self.heartbeats.snapshot());
         // pcsd may have given up.
         let respond = move |response| drop(request.reply.send(response));
-        match request.step.map_or(Ok(None), |step| self.keys.take(&step, &state)) {
+        let name_of = |node| core.name_of(node);
+        match request.step.map_or(Ok(None), |step| self.keys.take(&step, &state, name_of)) {
             Ok(Some((keyring, trust))) => {
                 self.peers.set_trust(trust);
                 self.heartbeats.set_keys(keyring, move || respond(Ok(state)));

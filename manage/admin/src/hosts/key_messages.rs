@@ -75,6 +75,7 @@ impl fmt::Display for KeyProgress {
             Self::Confirmed { phase, hosts } => {
                 let state = match phase {
                     Phase::Accept => "the key is accepted",
+                    Phase::Check => "no skipped node has joined",
                     Phase::Switch => "the key is in use",
                     Phase::Finish => "all other keys are refused",
                 };
