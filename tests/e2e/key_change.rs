@@ -24,6 +24,7 @@ const CHANGE: &str = "pcs cluster authkey corosync";
 const SYNC: &str = "pcs cluster authkey sync";
 const REFUSED: &str = "refused a heartbeat";
 const KEY: &str = "/etc/corosync/authkey";
+const RECORD: &str = "/etc/corosync/authkey.change";
 
 fn key(world: &World, host: usize) -> TestResult<String> {
     Ok(world.run_ok(host, &format!("sha256sum {KEY}"))?.stdout)
@@ -142,18 +143,46 @@ fn interrupted(world: &mut World) -> TestResult {
     unnoticed(world, || world.run_ok(0, &both).map(drop))?;
     ensure(common_key(world)? != second, || "neither change has won".to_owned())?;
     world.until_count(0, DOCTOR, Kind::KeyChangeUnfinished, 0)?;
+    abandoned(world)?;
     interrupted_without_a_node(world)?;
+    synced_without_a_node_that_could_serve(world)?;
     world.check_no_fencing(0)
 }
 
-/// Checks that a node that was left out does not join the host that still has its key.
-fn interrupted_without_a_node(world: &mut World) -> TestResult {
+/// Checks that a sync on a host that has missed the first step says that the old key stays.
+fn abandoned(world: &World) -> TestResult {
+    let before = common_key(world)?;
+    world.run_ok(2, &format!("mount --bind {RECORD} {RECORD}"))?;
+    world.expect_failure(0, CHANGE, &["ser3: ", "unfinished"])?;
+    world.run_ok(2, &format!("umount {RECORD}"))?;
+    world.expect_output(2, &format!("{SYNC} 2>&1"), &["interrupted change will not be used"])?;
+    ensure(common_key(world)? == before, || "the sync has changed the key".to_owned())
+}
+
+/// Stops the third host, and begins a change in which only the first one switches to the new key.
+fn interrupt_without_third_host(world: &mut World) -> TestResult {
     world.run_ok(2, "pcs cluster stop")?;
     world.crash(2)?;
     world.run_ok(1, &format!("mount --bind {KEY} {KEY}"))?;
     world.expect_failure(0, &format!("{CHANGE} --skip-offline"), &["ser2: ", "unfinished"])?;
-    world.run_ok(1, &format!("umount {KEY}"))?;
+    world.run_ok(1, &format!("umount {KEY}")).map(drop)
+}
+
+/// Checks that hosts which may not leave a node out still get one key, and say what remains.
+fn synced_without_a_node_that_could_serve(world: &mut World) -> TestResult {
+    world.until_idle(0)?;
+    interrupt_without_third_host(world)?;
+    world.run_ok(0, "pcs property set no-quorum-policy=ignore")?;
+    let warning = "the old keys are still accepted, because 'ser3' cannot be left out";
+    world.expect_output(0, &format!("{SYNC} --skip-offline 2>&1"), &[warning])?;
+    ensure(key(world, 0)? == key(world, 1)?, || "the keys are still mixed".to_owned())
+}
+
+/// Checks that a node that was left out does not join the host that still has its key.
+fn interrupted_without_a_node(world: &mut World) -> TestResult {
+    interrupt_without_third_host(world)?;
     world.cluster.reboot(2)?;
+    world.until_output(2, "pcs status", &["ser3 has missed a change of the cluster key"])?;
     let problem = until_mismatch(world, 1)?;
     world.run_remedy(0, remedy(&problem))?;
     world.wait_online(2, 3)?;

@@ -65,6 +65,8 @@ pub struct Heartbeat {
     pub quorate: bool,
     /// `true` if `wait_for_all` no longer blocks quorum on the sender.
     pub wait_for_all_satisfied: bool,
+    /// `true` if the sender ignores the recipient, because a key change has left it out.
+    pub locks_out: bool,
     /// The number of the sender's last quorate membership, and the node whose partition keeps
     /// quorum if that membership splits evenly.
     pub tie: Option<(u64, NodeId)>,
@@ -170,6 +172,7 @@ const QUORATE: u8 = 2;
 const WAIT_OVER: u8 = 4;
 const HAS_VIEW: u8 = 8;
 const HAS_TIE: u8 = 16;
+const LOCKS_OUT: u8 = 32;
 
 /// A bit in the second flags byte, which follows the `contacts` list. If none of its bits is set,
 /// the byte is omitted, as in older versions.
@@ -235,6 +238,7 @@ impl Heartbeat {
             (self.wait_for_all_satisfied, WAIT_OVER),
             (self.installed.is_some(), HAS_VIEW),
             (self.tie.is_some(), HAS_TIE),
+            (self.locks_out, LOCKS_OUT),
         ] {
             if on {
                 flags |= flag;
@@ -333,6 +337,7 @@ impl Heartbeat {
             leaving: flags & LEAVING != 0,
             quorate: flags & QUORATE != 0,
             wait_for_all_satisfied: flags & WAIT_OVER != 0,
+            locks_out: flags & LOCKS_OUT != 0,
             from: from.node()?,
             boot: BootId(u128::from_be_bytes(from.array()?)),
             incarnation: Incarnation(from.fixed()?),
@@ -540,6 +545,7 @@ mod tests {
                 })
                 .collect(),
             name: None,
+            locks_out: false,
             to_unlisted: false,
             device: Some(DeviceVote::Unreachable),
             log: None,
@@ -574,6 +580,7 @@ mod tests {
         beat.name = Some("host.example.org".into());
         assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat.clone()));
         beat.to_unlisted = true;
+        beat.locks_out = true;
         beat.interval_ms = 15;
         assert_eq!(Heartbeat::decode(&bytes(&beat)), Ok(beat));
     }

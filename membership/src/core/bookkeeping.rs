@@ -94,6 +94,7 @@ impl RecentWarning {
             | Warning::LinkUnusable { .. }
             | Warning::Removed { .. }
             | Warning::Unheard { .. }
+            | Warning::LockedOut { .. }
             | Warning::NotAllConnected { .. } => WARN_AGAIN_MS,
         };
         now.since(self.raised_at) < lifetime_ms

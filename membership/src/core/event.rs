@@ -305,6 +305,11 @@ pub enum Warning {
         /// The names of the peers that do not receive this node's heartbeats.
         by: Vec<String>,
     },
+    /// Some peers ignore this node, because an unfinished key change has left it out.
+    LockedOut {
+        /// The names of these peers.
+        by: Vec<String>,
+    },
     /// Some reachable peers are excluded from the membership because they cannot reach all members.
     NotAllConnected {
         /// The names of the excluded peers.

@@ -51,6 +51,10 @@ pub(super) struct Peer {
     /// The time since which this node receives the peer's heartbeats, but the peer does not receive
     /// this node's.
     pub(super) deaf_since: Option<Monotonic>,
+    /// `true` if the peer's last heartbeat said that it locks this node out for its key.
+    pub(super) locks_out: bool,
+    /// `true` if this node has ignored the peer's last heartbeat for its key.
+    pub(super) is_locked_out: bool,
     /// The run of the peer's daemon that was last lost, the time of that loss, and the number of
     /// recent losses.
     flaps: Option<(Incarnation, Monotonic, u32)>,
@@ -249,6 +253,7 @@ impl Peer {
         token_ms: u64,
         mut random: impl FnMut() -> u64,
     ) -> HeartbeatOutcome {
+        (self.locks_out, self.is_locked_out) = (heartbeat.locks_out, false);
         if let Some(contact) = &mut self.contact {
             if contact.incarnation == heartbeat.incarnation {
                 self.links.entry(link).or_default().on_heartbeat(now, &heartbeat);

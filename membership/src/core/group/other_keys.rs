@@ -48,6 +48,9 @@ impl Group {
         let address = sender.addresses.get(&link).cloned().unwrap_or_default();
         let (why, fault) = (Unreadable::WrongKey, FaultySide::Remote);
         self.unreadable_peers.insert(from);
+        if let Some(peer) = self.peers.get_mut(&from) {
+            peer.is_locked_out = true;
+        }
         self.warn(now, Warning::Unreadable { node, address, why, fault }, out);
     }
 
@@ -83,6 +86,7 @@ impl Group {
 mod tests {
     use super::super::super::quorum::VoteRules;
     use super::super::simulation::Net;
+    use super::Warning;
 
     /// Returns five stopped nodes. The nodes 1 and 2 were left out, which the hosts `informed` know.
     fn left_out(informed: &[u32]) -> Net {
@@ -117,6 +121,19 @@ mod tests {
             let mut views = net.views_seen(5).into_iter().chain(net.views_seen(4));
             assert!(views.all(|(_, view)| view.members.keys().all(|id| id.0 >= 3)), "{first:?}");
         }
+    }
+
+    #[test]
+    fn a_node_that_was_left_out_learns_why_it_is_not_heard() {
+        let mut net = left_out(&[3, 4, 5]);
+        [3, 4].into_iter().for_each(|host| net.cut_one_way(5, host));
+        start(&mut net, &[3, 4, 5, 1], false);
+        let now = net.now;
+        let mut is_told = |id| {
+            let warnings = net.host(id).group.warnings(now);
+            warnings.iter().any(|warning| matches!(warning, Warning::LockedOut { .. }))
+        };
+        assert!(is_told(1) && !is_told(5), "the packets of the last node are only lost");
     }
 
     #[test]

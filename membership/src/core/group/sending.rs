@@ -36,6 +36,7 @@ impl Group {
             contacts: contacts.collect(),
             name: own.filter(|own| !own.named).map(|own| own.name.clone()),
             to_unlisted: false,
+            locks_out: false,
             device: self.own_device_vote(),
             log: self.judge_by_log(&self.proposal.members),
             key: KeyStanding::default(),
@@ -74,10 +75,15 @@ impl Group {
     fn send(&self, heartbeat: Heartbeat, out: &mut Vec<Effect>) {
         let Some(own) = self.conf.nodes.get(&self.me.node) else { return };
         for link in own.addresses.keys() {
-            let peers = self.peers.iter().filter(|(_, peer)| peer.links.contains_key(link));
-            let to: Vec<NodeId> = peers.map(|(node, _)| *node).collect();
-            if !to.is_empty() {
-                out.push(Effect::Send { link: *link, to, heartbeat: heartbeat.clone() });
+            for locks_out in [false, true] {
+                let peers = self.peers.iter().filter(|(_, peer)| {
+                    peer.is_locked_out == locks_out && peer.links.contains_key(link)
+                });
+                let to: Vec<NodeId> = peers.map(|(node, _)| *node).collect();
+                if !to.is_empty() {
+                    let heartbeat = Heartbeat { locks_out, ..heartbeat.clone() };
+                    out.push(Effect::Send { link: *link, to, heartbeat });
+                }
             }
         }
     }

@@ -10,16 +10,22 @@ impl Group {
     /// token timeouts.
     pub(super) fn watch_unheard(&mut self, now: Monotonic, out: &mut Vec<Effect>) {
         let timeout_ms = 2 * self.conf.token_ms;
-        let mut by = Vec::new();
+        let (mut by, mut locked_out_by) = (Vec::new(), Vec::new());
         for (node, peer) in &mut self.peers {
             if !peer.is_deaf(now) {
                 peer.deaf_since = None;
             } else if now.since(*peer.deaf_since.get_or_insert(now)) >= timeout_ms {
-                by.push(self.conf.name_of(*node));
+                let list = if peer.locks_out { &mut locked_out_by } else { &mut by };
+                list.push(self.conf.name_of(*node));
             }
         }
-        self.warned
-            .remove_resolved(|known| matches!(known, Warning::Unheard { by: old } if *old != by));
+        self.warned.remove_resolved(|known| {
+            matches!(known, Warning::Unheard { by: old } if *old != by)
+                || matches!(known, Warning::LockedOut { by: old } if *old != locked_out_by)
+        });
+        if !locked_out_by.is_empty() {
+            self.warn(now, Warning::LockedOut { by: locked_out_by }, out);
+        }
         if !by.is_empty() {
             self.warn(now, Warning::Unheard { by }, out);
         }

@@ -191,6 +191,18 @@ impl NodeCore {
                     );
                     blocked(name, message, OPEN_PORT)
                 })),
+                Warning::LockedOut { by } => {
+                    let me = self.name_of(self.settings.me);
+                    let message = text!(
+                        "{me} has missed a change of the cluster key, so it cannot join {others}",
+                        me = Text::node(&me),
+                        others = Text::list(by.iter().map(Text::node))
+                    );
+                    let remedy = sync_key(by.first().map(String::as_str), &me);
+                    all.push(
+                        node_warning(ProblemKind::KeyMismatch, &me, message).with_remedy(remedy),
+                    );
+                }
                 Warning::NotAllConnected { left_out } => all.extend(left_out.iter().map(|name| {
                     let message = text!(
                         "{name} reaches this node but not all members, so it cannot join",
