@@ -197,6 +197,8 @@ pub struct Consensus {
     promotions: u64,
     /// See `Event::Unfencing`.
     is_unfencing: bool,
+    /// See `Event::Abstain`.
+    abstains: bool,
     /// See `Event::PromotedElsewhere`.
     promoted_elsewhere: BTreeMap<NodeId, u64>,
     /// The voters that a half has continued without, until they return.
@@ -291,6 +293,7 @@ impl Consensus {
             attempt: Attempt::None,
             promotions: 0,
             is_unfencing: false,
+            abstains: false,
             promoted_elsewhere: BTreeMap::new(),
             left_behind: BTreeSet::new(),
             dispensable: Dispensable::default(),
@@ -417,6 +420,7 @@ impl Consensus {
             Event::GoAlone { id, licence } => self.go_alone(id, licence, out),
             Event::Condemned { node, condemned } => self.condemn(node, condemned),
             Event::Unfencing(is_under_way) => self.set_unfencing(is_under_way),
+            Event::Abstain(abstains) => self.abstains = abstains,
             Event::PromotedElsewhere { by, promotion } => self.note_promotion(by, promotion),
             Event::Version { admin_epoch, epoch } => {
                 // Never lower the recorded CIB version. Otherwise two nodes that compare their
@@ -474,7 +478,7 @@ impl Consensus {
         self.tick_seen = self.now;
         let due = self.now.since(self.ticked) / TICK_MS;
         self.ticked = if due > CATCH_UP_TICKS { self.now } else { self.ticked + due * TICK_MS };
-        let may_lead = self.has_voter_quorum() || self.may_lead_half();
+        let may_lead = self.may_lead();
         self.mark_recent_peers_active();
         for _ in 0..due.min(CATCH_UP_TICKS) {
             let Some(raw) = self.phase.raw_mut() else { break };
@@ -698,6 +702,7 @@ fn request_of(event: &Event) -> Option<RequestId> {
         | Event::Dispensable(_)
         | Event::Condemned { .. }
         | Event::Unfencing(_)
+        | Event::Abstain(_)
         | Event::PromotedElsewhere { .. }
         | Event::Version { .. }
         | Event::Snapshot { .. }

@@ -133,6 +133,8 @@ pub enum Event {
     /// An unfencing of this node has begun (`true`) or ended. It may undo a fencing that this node
     /// knows nothing about, so only a later handshake shows that a peer has not continued alone.
     Unfencing(bool),
+    /// While this is `true`, this node does not lead. It still votes for others.
+    Abstain(bool),
     /// The absent node `by` has a log whose last promotion began the generation `promotion`. If that
     /// is later than the last local one, this log was given up and elects no leader.
     PromotedElsewhere { by: NodeId, promotion: u64 },

@@ -157,7 +157,7 @@ impl World {
     pub(crate) fn ask_doubted_nodes(&mut self, node: NodeId, life: u64) -> Vec<NodeId> {
         let mut concluded = Vec::new();
         let Some(daemon) = self.daemon_of(node, life) else { return concluded };
-        for other in daemon.core.doubted_nodes() {
+        for other in daemon.core.questioned_nodes() {
             let promotion = |id| self.hosts.get(&id)?.disk.read().as_ref().map(last_promotion);
             if !self.reaches_pcsd(node, other) {
                 continue;

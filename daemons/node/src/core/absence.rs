@@ -370,7 +370,7 @@ impl NodeCore {
             && !self.leaving.is_alone()
             && !self.consensus.has_voter_majority()
             && !self.trusts_records()
-            && self.store.records().get(&node).is_some_and(|record| self.is_doubted(record))
+            && self.store.records().get(&node).is_some_and(|record| self.may_be_outdated(record))
     }
 
     /// Returns an absent node that has precedence, and on which the cluster is in service.
@@ -407,7 +407,7 @@ impl NodeCore {
         self.consensus.superseded_by().or_else(|| self.serving_node())
     }
 
-    /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
+    /// Returns the absent nodes that must report or be fenced, because they may have continued alone.
     pub fn doubted_nodes(&self) -> Vec<NodeId> {
         let records = self.store.records().values().filter(|_| self.view.quorate);
         let doubted = records.filter(|record| self.is_doubted(record));
@@ -415,6 +415,36 @@ impl NodeCore {
             .map(|record| record.node)
             .filter(|node| !self.view.members.contains_key(node))
             .collect()
+    }
+
+    /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
+    pub fn questioned_nodes(&self) -> Vec<NodeId> {
+        if self.policy.has_fence_device { self.doubted_nodes() } else { self.unfenceable_nodes() }
+    }
+
+    /// Returns the absent nodes that may have continued alone, if the members have only watchdogs
+    /// and have not served since they started.
+    fn unfenceable_nodes(&self) -> Vec<NodeId> {
+        let has_only_watchdogs = self.policy.can_fence && !self.policy.has_fence_device;
+        if !has_only_watchdogs || !self.view.quorate || self.trusts_records() {
+            return Vec::new();
+        }
+        let records = self.store.records().values();
+        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
+        absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()
+    }
+
+    /// Delays the election while the pcsd of an [unfenceable](Self::unfenceable_nodes) node may still
+    /// report. A DC would record the members as active, and they would not ask again.
+    pub(super) fn await_unfenceable_nodes(&mut self, now: Now) {
+        let nodes = self.unfenceable_nodes();
+        if self.sightings.note_unfenceable(&nodes) {
+            self.await_absent_nodes(now, PCSD_WAIT_MS);
+        }
+        let abstains = !nodes.is_empty() && self.listening.is_active(now.monotonic);
+        if abstains != self.consensus.abstains() {
+            self.notify_consensus(now, raft::Event::Abstain(abstains));
+        }
     }
 
     /// Tells the fencer which nodes must not boot yet if it reboots them.

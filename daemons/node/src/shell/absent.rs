@@ -29,7 +29,7 @@ pub(super) struct AbsentNode {
     pub(super) name: String,
     /// The addresses of the node's heartbeats.
     pub(super) addresses: Vec<String>,
-    /// `true` if the node may have continued alone, and is fenced unless its pcsd rules that out.
+    /// `true` if the node may have continued alone, which its pcsd can confirm or rule out.
     pub(super) is_doubted: bool,
     /// `true` if this node fences nobody while the cluster is in service there.
     pub(super) has_precedence: bool,
@@ -84,6 +84,8 @@ struct Probe {
     running: JoinSet<PcsdReport>,
     /// The time of the next check, relative to the daemon's start.
     due: Duration,
+    /// `true` if the running check asks whether the node has continued alone.
+    asks_for_log: bool,
     report: Option<PcsdReport>,
 }
 
@@ -127,10 +129,14 @@ impl PcsdProbes {
                 inputs.extend(conclusion.or(report.in_service.then_some(Input::InService(id))));
                 probe.report = Some(report);
             }
+            if node.is_doubted && !probe.asks_for_log {
+                // The election may wait for only one check.
+                probe.running = JoinSet::new();
+            }
             let is_due =
                 node.is_doubted || node.has_precedence || now >= probe.due.max(FIRST_CHECK);
             if probe.running.is_empty() && is_due {
-                probe.due = now + CHECK_INTERVAL;
+                (probe.due, probe.asks_for_log) = (now + CHECK_INTERVAL, node.is_doubted);
                 probe.running.spawn(check(self.known_hosts.clone(), self.cluster.clone(), node));
             }
         }
@@ -163,9 +169,12 @@ async fn check(known_hosts: PathBuf, cluster: ClusterIdentity, node: AbsentNode)
 
 /// Returns `true` if a TCP connection to any of the destinations succeeds.
 async fn reachable(destinations: Vec<Destination>) -> bool {
-    for place in destinations {
-        let connect = TcpStream::connect((place.addr.as_str(), place.port));
-        if matches!(tokio::time::timeout(CONNECT_TIMEOUT, connect).await, Ok(Ok(_))) {
+    let attempts = destinations.into_iter().map(|place| {
+        tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect((place.addr, place.port)))
+    });
+    let mut attempts: JoinSet<_> = attempts.collect();
+    while let Some(attempt) = attempts.join_next().await {
+        if matches!(attempt, Ok(Ok(Ok(_)))) {
             return true;
         }
     }

@@ -153,7 +153,7 @@ impl Network {
         self.peers.listen_on(&own);
         self.update_addresses(core.view());
         self.device.follow_timeouts(&self.heartbeats, shortest_watchdog_ms(core));
-        let doubted = core.doubted_nodes();
+        let doubted = core.questioned_nodes();
         let nodes = core.settings().nodelist.iter();
         let absent = nodes.filter(|(node, _)| !core.view().members.contains_key(node));
         let absent = absent.map(|(node, name)| {

@@ -52,6 +52,10 @@ impl Consensus {
         self.view.quorate && self.has_voter_majority()
     }
 
+    pub(super) fn may_lead(&self) -> bool {
+        !self.abstains && (self.has_voter_quorum() || self.may_lead_half())
+    }
+
     /// Returns `true` if the members that can vote are a majority of the Raft voters. The voters of a
     /// log that was given up do not count.
     pub fn has_voter_majority(&self) -> bool {
@@ -94,7 +98,7 @@ impl Consensus {
     /// Starts a campaign if one is due, or steps down if this node may not lead. Returns `true` if
     /// raft's state changed.
     pub(super) fn elect(&mut self) -> bool {
-        let may_lead = self.has_voter_quorum() || self.may_lead_half();
+        let may_lead = self.may_lead();
         let Some(raw) = self.phase.raw() else {
             self.campaign_at = None;
             return false;

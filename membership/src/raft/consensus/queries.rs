@@ -216,6 +216,11 @@ impl Consensus {
         later.map(|(node, _)| *node).or(self.successor.map(|one| one.node))
     }
 
+    /// See [`Event::Abstain`](crate::raft::Event::Abstain).
+    pub fn abstains(&self) -> bool {
+        self.abstains
+    }
+
     /// Returns `true` while the whole log is being replaced on disk.
     pub fn is_replacing(&self) -> bool {
         self.phase.replacing().is_some()

@@ -48,6 +48,10 @@ impl NodeCore {
                     ObstacleKind::Fencing,
                     format!("there is no DC until the fencing of {} has ended", target.name),
                 ),
+                None if self.consensus.abstains() => (
+                    ObstacleKind::Election,
+                    "a DC is elected when the missing nodes have had time to report".to_owned(),
+                ),
                 Some(_) | None => (ObstacleKind::Election, "a DC is being elected".to_owned()),
             },
             CommitBlocker::Stopped { reason } => (ObstacleKind::Stopped, reason),

@@ -54,6 +54,7 @@ pub(in crate::core) struct Sightings {
     /// The absent nodes about which nothing has been learned since the last unfencing of any node.
     predating_unfencing: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
+    unfenceable: Vec<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
     displaced: BTreeSet<NodeId>,
@@ -167,6 +168,13 @@ impl Sightings {
     /// Records the nodes that must join or be fenced. Returns `true` if they have changed.
     pub(in crate::core) fn note_unproven(&mut self, nodes: &BTreeSet<NodeId>) -> bool {
         std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
+    }
+
+    /// Records the nodes that may serve and cannot be fenced. Returns `true` if one is new.
+    pub(in crate::core) fn note_unfenceable(&mut self, nodes: &[NodeId]) -> bool {
+        let has_new = nodes.iter().any(|node| !self.unfenceable.contains(node));
+        nodes.clone_into(&mut self.unfenceable);
+        has_new
     }
 
     /// Records whether this node is being unfenced. Returns `true` if that has changed.

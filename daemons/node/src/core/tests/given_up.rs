@@ -532,3 +532,33 @@ fn a_doubted_node_that_the_operator_has_confirmed_off_is_not_fenced_after_anothe
     assert_eq!(run_device(&mut cluster, 30_000, None), ["reboot n2"]);
     assert_eq!(cluster.active_nodes("a").len(), 1);
 }
+
+#[test]
+fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a_dc() {
+    let three = NodeId(3);
+    for has_continued in [true, false] {
+        // Unlike `FENCED`, this spelling adds no device.
+        let mut cluster = Cluster::with(3, &[("stonith-enabled", "on")], &["a"]);
+        for node in [ONE, TWO, three] {
+            cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
+        }
+        cluster.run(3_000);
+        [ONE, TWO, three].into_iter().for_each(|node| cluster.power_off(node));
+        for node in [ONE, TWO] {
+            cluster.start(node, false);
+            cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
+        }
+        cluster.view(&[ONE, TWO], true);
+        cluster.run(4_000);
+        for node in [ONE, TWO] {
+            let core = cluster.core(node);
+            assert_eq!((core.questioned_nodes(), core.dc()), (vec![three], None));
+            if has_continued {
+                cluster.input(node, Input::PromotedElsewhere { by: three, promotion: 9 });
+            }
+        }
+        cluster.run(60_000);
+        assert_eq!(cluster.active_nodes("a").is_empty(), has_continued);
+        assert_eq!(cluster.core(ONE).questioned_nodes().is_empty(), !has_continued);
+    }
+}
