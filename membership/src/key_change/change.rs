@@ -177,12 +177,14 @@ impl Change {
         self.last_phase != Phase::Finish
     }
 
-    /// Returns `true` if this change replaces the last one in `survey`, which is unfinished, and does
-    /// not use its key.
+    /// Returns `true` if this change goes back behind the last one in `survey`, to an earlier key.
     pub fn abandons_key(&self, survey: &Survey) -> bool {
-        let last = survey.hosts.values().max_by_key(|host| (host.last_change, host.is_changing));
-        let newest = last.filter(|host| host.is_changing).and_then(|host| host.newest);
-        newest.is_some_and(|newest| newest != self.key.fingerprint())
+        let has_key = |host: &&HostState| host.newest == Some(self.key.fingerprint());
+        let (keeping, others): (Vec<_>, Vec<_>) = survey.hosts.values().partition(has_key);
+        let last = |hosts: Vec<&HostState>| {
+            hosts.into_iter().map(|host| (host.last_change, host.is_changing)).max()
+        };
+        last(others) > last(keeping)
     }
 
     /// Returns the current phase, or `None` if the change is complete.

@@ -214,6 +214,13 @@ fn a_sync_from_a_host_that_has_missed_a_change_reports_that_it_abandons_its_key(
     assert!(abandons(&all, 1) && !abandons(&all, 2));
     all.hosts.remove(&NodeId(2));
     assert!(!abandons(&all, 1));
+
+    // The first host was left out of a finished change, and is now the only one with quorum.
+    let changed = Keys { current: key(2), record: ChangeRecord::default().superseded() };
+    let mut all = survey(&[keys(1), changed], None, 0);
+    all.hosts.insert(NodeId(1), keys(1).state(Some(quorate(&[1]))));
+    assert!(abandons(&all, 1));
+    assert!(!abandons(&survey(&[keys(1), keys(3)], None, 0), 1), "neither key is the later one");
 }
 
 #[test]

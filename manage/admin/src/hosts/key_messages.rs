@@ -63,7 +63,7 @@ pub enum KeyProgress {
     Confirmed { phase: Phase, hosts: Vec<String> },
     /// The node was not reached. `is_new` is `true` if it cannot have the key.
     LeftOut { node: String, is_new: bool },
-    /// The hosts will use another key than that of the last, unfinished change.
+    /// The hosts will use an earlier key than that of the last change.
     Abandoned,
     /// The hosts use one key, and still accept the old ones for the sake of the `absent` nodes.
     OldKeysKept { absent: Vec<String> },
@@ -90,8 +90,8 @@ impl fmt::Display for KeyProgress {
                 )
             }
             Self::Abandoned => f.write_str(
-                "Warning: the key of the interrupted change will not be used. To replace the key, \
-                 run 'pcs cluster authkey corosync' again",
+                "Warning: this node has missed the last change of the key, so all nodes return to \
+                 the earlier key. To replace it, run 'pcs cluster authkey corosync' again",
             ),
             Self::OldKeysKept { absent } => write!(
                 f,
