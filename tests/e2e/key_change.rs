@@ -155,7 +155,7 @@ fn abandoned(world: &World) -> TestResult {
     world.run_ok(2, &format!("mount --bind {RECORD} {RECORD}"))?;
     world.expect_failure(0, CHANGE, &["ser3: ", "unfinished"])?;
     world.run_ok(2, &format!("umount {RECORD}"))?;
-    world.expect_output(2, &format!("{SYNC} 2>&1"), &["interrupted change will not be used"])?;
+    world.expect_output(2, &format!("{SYNC} 2>&1"), &["return to the earlier key"])?;
     ensure(common_key(world)? == before, || "the sync has changed the key".to_owned())
 }
 
@@ -183,6 +183,8 @@ fn interrupted_without_a_node(world: &mut World) -> TestResult {
     interrupt_without_third_host(world)?;
     world.cluster.reboot(2)?;
     world.until_output(2, "pcs status", &["ser3 has missed a change of the cluster key"])?;
+    let status = world.run_ok(2, "pcs status")?.stdout;
+    ensure(!status.contains("cluster's port"), || format!("a firewall is blamed: {status}"))?;
     let problem = until_mismatch(world, 1)?;
     world.run_remedy(0, remedy(&problem))?;
     world.wait_online(2, 3)?;

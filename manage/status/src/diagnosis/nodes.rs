@@ -11,7 +11,7 @@ use pengine::status::{NodeKind, NodeStatus, Status};
 use crate::fencings::{Fencing, NOTICE_DELAY_SECS, Outcome};
 use crate::live::{LiveInfo, LiveNode, WayBack};
 use crate::names::some_resources;
-use crate::problem::{Problem, ProblemKind, Remedy, Severity, Subject, Text};
+use crate::problem::{ObjectKind, Problem, ProblemKind, Remedy, Severity, Subject, Text};
 use crate::start_failure::StartFailure;
 use crate::text;
 use crate::time::Time;
@@ -253,11 +253,12 @@ fn exit<'a>(node: &LiveNode, fencings: &'a [Fencing]) -> Exit<'a> {
 /// Returns `true` if a reported problem is the reason why a node cannot join.
 pub(super) fn explains_absence(problem: &Problem, node: &str) -> bool {
     use ProblemKind::{ClusterNameMismatch, KeyMismatch, TrafficBlocked, VersionMismatch};
-    matches!(&problem.subject, Subject::Node(name) if name == node)
-        && matches!(
-            problem.kind,
-            KeyMismatch | ClusterNameMismatch | VersionMismatch | TrafficBlocked
-        )
+    let is_subject = matches!(&problem.subject, Subject::Node(name) if name == node);
+    // A mismatch separates all the nodes that it names, whichever side is at fault.
+    let is_named = || problem.message.names(ObjectKind::Node).any(|name| name == node);
+    (problem.kind == TrafficBlocked && is_subject)
+        || (matches!(problem.kind, KeyMismatch | ClusterNameMismatch | VersionMismatch)
+            && (is_subject || is_named()))
 }
 
 /// Returns the remedy for a node that receives no packets from nodes that run the cluster.

@@ -231,6 +231,18 @@ impl NodeCore {
             // come from another sender.
             return None;
         }
+        let is_locked_out = warnings.iter().any(|one| matches!(one, Warning::LockedOut { .. }));
+        if why == Unreadable::WrongKey && is_locked_out {
+            return None;
+        }
+        // The side that serves has the right key, however few nodes it has.
+        let successor = self.replaced_by().map(|node| self.name_of(node));
+        let serves = self.view.quorate && successor.is_none() && !self.consensus.abstains();
+        let fault = match why {
+            Unreadable::WrongKey if successor.as_deref() == Some(peer) => FaultySide::Local,
+            Unreadable::WrongKey if serves => FaultySide::Remote,
+            Unreadable::WrongKey | Unreadable::OtherCluster | Unreadable::OtherVersion => fault,
+        };
         let (odd, mut others) = match fault {
             FaultySide::Remote if !members.is_empty() => (peer, members),
             FaultySide::Local => {
@@ -253,7 +265,7 @@ impl NodeCore {
         let (kind, setting, remedy) = match why {
             Unreadable::WrongKey => {
                 // Members without quorum may be the ones that have missed a change.
-                let is_known = self.view.quorate || fault == FaultySide::Local;
+                let is_known = serves || fault == FaultySide::Local;
                 let source = source.as_deref().filter(|_| is_known);
                 (ProblemKind::KeyMismatch, "cluster key", sync_key(source, odd))
             }
