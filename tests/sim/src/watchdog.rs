@@ -83,8 +83,9 @@ impl World {
     /// reset its host, as the real I/O layer does.
     pub(crate) fn send_sbd_report(&mut self, node: NodeId, life: u64) {
         let now = self.now;
-        let daemon = self.hosts.get_mut(&node).and_then(|host| host.core.as_mut());
-        let Some(daemon) = daemon.filter(|daemon| daemon.life == life) else { return };
+        let Some(host) = self.hosts.get_mut(&node) else { return };
+        let is_armed = host.sbd.is_relied_on;
+        let Some(daemon) = host.core.as_mut().filter(|daemon| daemon.life == life) else { return };
         let two_node = daemon.conf.is_two_node(&self.setting);
         let uptime = Duration::from_millis(now - daemon.began);
         if !daemon.voucher.is_due(uptime) {
@@ -93,6 +94,7 @@ impl World {
         let status = daemon.group.status(Monotonic(now - daemon.began));
         let heard = Silence::of(&status, &daemon.group.longer_tokens(), 0);
         let state = daemon.voucher.report(uptime, &daemon.core, two_node, heard);
+        let state = state.filter(|state| sbd_report::may_send(state, &daemon.core, || is_armed));
         let must_promise =
             daemon.core.view().members.contains_key(&node) && !daemon.core.fencer().is_guarded();
         let grants_leases = daemon.voucher.may_grant() && daemon.core.owes_leases();

@@ -21,7 +21,7 @@ use super::store;
 
 /// The time that the pcsd of an absent node gets before the node is cut off from the storage again,
 /// or is fenced by nodes that have booted without it.
-const PCSD_WAIT_MS: u64 = 5_000;
+pub(super) const PCSD_WAIT_MS: u64 = 5_000;
 
 /// The lifetime of a report that the cluster is in service on an absent node. It outlasts a failed
 /// request, and an election or a restart of the daemon there.
@@ -75,7 +75,7 @@ impl NodeCore {
         self.policy.ignores_quorum && !self.view.quorate
     }
 
-    fn trusts_records(&self) -> bool {
+    pub(super) fn trusts_records(&self) -> bool {
         // If quorum is ignored, another member may have seen unrecorded starts. An arbitrator is
         // never active, so it relies on the members that have seen what it has seen.
         let counts = |member: &&Member| {
@@ -121,7 +121,7 @@ impl NodeCore {
     }
 
     /// Returns `true` if a node may have started resources that its record does not show.
-    fn may_be_outdated(&self, record: &NodeRecord) -> bool {
+    pub(super) fn may_be_outdated(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
         let is_member = self.view.members.contains_key(&node);
         let may_have_served = !is_member
@@ -415,36 +415,6 @@ impl NodeCore {
             .map(|record| record.node)
             .filter(|node| !self.view.members.contains_key(node))
             .collect()
-    }
-
-    /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
-    pub fn questioned_nodes(&self) -> Vec<NodeId> {
-        if self.policy.has_fence_device { self.doubted_nodes() } else { self.unfenceable_nodes() }
-    }
-
-    /// Returns the absent nodes that may have continued alone, if the members have only watchdogs
-    /// and have not served since they started.
-    fn unfenceable_nodes(&self) -> Vec<NodeId> {
-        let has_only_watchdogs = self.policy.can_fence && !self.policy.has_fence_device;
-        if !has_only_watchdogs || !self.view.quorate || self.trusts_records() {
-            return Vec::new();
-        }
-        let records = self.store.records().values();
-        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
-        absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()
-    }
-
-    /// Delays the election while the pcsd of an [unfenceable](Self::unfenceable_nodes) node may still
-    /// report. A DC would record the members as active, and they would not ask again.
-    pub(super) fn await_unfenceable_nodes(&mut self, now: Now) {
-        let nodes = self.unfenceable_nodes();
-        if self.sightings.note_unfenceable(&nodes) {
-            self.await_absent_nodes(now, PCSD_WAIT_MS);
-        }
-        let abstains = !nodes.is_empty() && self.listening.is_active(now.monotonic);
-        if abstains != self.consensus.abstains() {
-            self.notify_consensus(now, raft::Event::Abstain(abstains));
-        }
     }
 
     /// Tells the fencer which nodes must not boot yet if it reboots them.

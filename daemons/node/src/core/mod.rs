@@ -43,6 +43,7 @@ mod feature_level;
 mod fencing;
 pub mod host_facts;
 mod inputs;
+mod inquiry;
 mod interface;
 pub mod journal;
 mod key_change;

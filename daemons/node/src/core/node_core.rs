@@ -364,7 +364,7 @@ impl NodeCore {
             }
             self.publish_unfencing(now);
             self.void_early_proofs(now);
-            self.await_unfenceable_nodes(now);
+            self.update_inquiry(now);
             self.go_alone_when_due(now);
             self.doubt_after_displacement(now);
             self.publish_kept_off(now);

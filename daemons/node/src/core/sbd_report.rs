@@ -185,6 +185,11 @@ impl SbdReporter {
     }
 }
 
+/// Returns `false` if `state` would arm the watchdog [too early](NodeCore::postpones_watchdog).
+pub fn may_send(state: &ClusterState, core: &NodeCore, is_armed: impl FnOnce() -> bool) -> bool {
+    *state != ClusterState::Healthy || !core.postpones_watchdog() || is_armed()
+}
+
 /// Builds the input that reports this host's watchdog guarantee. The guarantee is the maximum time
 /// from losing contact with the cluster until the watchdog resets the host. `token_ms` is the longest
 /// token of any member.

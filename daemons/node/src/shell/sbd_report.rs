@@ -70,7 +70,9 @@ impl SbdClient {
         silence: Option<Silence>,
     ) -> bool {
         self.note_unguarded(core.nodes_without_sbd());
-        if let Some(state) = self.reporter.report(now, core, self.two_node, silence) {
+        let state = self.reporter.report(now, core, self.two_node, silence);
+        let is_armed = || report::guard(&self.paths).is_some();
+        if let Some(state) = state.filter(|state| sbd_report::may_send(state, core, is_armed)) {
             self.send_state(&state);
         }
         self.reporter.may_grant()

@@ -54,7 +54,7 @@ pub(in crate::core) struct Sightings {
     /// The absent nodes about which nothing has been learned since the last unfencing of any node.
     predating_unfencing: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
-    unfenceable: Vec<NodeId>,
+    inquired: Vec<NodeId>,
     saved: Option<Met>,
     is_unfencing: bool,
     displaced: BTreeSet<NodeId>,
@@ -170,10 +170,10 @@ impl Sightings {
         std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
     }
 
-    /// Records the nodes that may serve and cannot be fenced. Returns `true` if one is new.
-    pub(in crate::core) fn note_unfenceable(&mut self, nodes: &[NodeId]) -> bool {
-        let has_new = nodes.iter().any(|node| !self.unfenceable.contains(node));
-        nodes.clone_into(&mut self.unfenceable);
+    /// Records the nodes that are asked before an election. Returns `true` if one is new.
+    pub(in crate::core) fn note_inquired(&mut self, nodes: &[NodeId]) -> bool {
+        let has_new = nodes.iter().any(|node| !self.inquired.contains(node));
+        nodes.clone_into(&mut self.inquired);
         has_new
     }
 

@@ -2,12 +2,14 @@
 
 use membership::raft::last_promotion;
 use model::{Authority, Generation, NodeId};
+use sbd::core::ClusterState;
 use status::live::WayBack;
 use status::problem::ProblemKind;
 
 use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
 use crate::core::Input;
 use crate::core::message::{Action, Caller, Change, FenceParams, ToolRequest};
+use crate::core::sbd_report::may_send;
 use crate::core::testing::{Cluster, FENCED};
 use crate::core::work::AT_ONCE_BYTES;
 
@@ -553,6 +555,8 @@ fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a
         for node in [ONE, TWO] {
             let core = cluster.core(node);
             assert_eq!((core.questioned_nodes(), core.dc()), (vec![three], None));
+            let may_feed = |is_armed| may_send(&ClusterState::Healthy, core, || is_armed);
+            assert!(may_feed(true) && !may_feed(false));
             if has_continued {
                 cluster.input(node, Input::PromotedElsewhere { by: three, promotion: 9 });
             }
@@ -560,5 +564,6 @@ fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a
         cluster.run(60_000);
         assert_eq!(cluster.active_nodes("a").is_empty(), has_continued);
         assert_eq!(cluster.core(ONE).questioned_nodes().is_empty(), !has_continued);
+        assert_eq!(cluster.core(ONE).postpones_watchdog(), has_continued);
     }
 }

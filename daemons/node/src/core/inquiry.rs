@@ -1,0 +1,56 @@
+//! Lets booted nodes with watchdogs ask the missing nodes' pcsd before they serve.
+//!
+//! A missing node may have continued without them. A watchdog does not end that node, so only its
+//! report keeps them from starting its resources. They lose their quorum by such a report, and
+//! watchdogs that were already armed would reset them after every boot.
+
+use crmd::core::Now;
+use membership::raft;
+use model::NodeId;
+
+use super::absence::PCSD_WAIT_MS;
+use super::node_core::NodeCore;
+
+impl NodeCore {
+    /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
+    pub fn questioned_nodes(&self) -> Vec<NodeId> {
+        if self.policy.has_fence_device { self.doubted_nodes() } else { self.inquired_nodes() }
+    }
+
+    /// Returns the absent nodes that may have continued alone, if the members have watchdogs and have
+    /// not served since they started.
+    fn inquired_nodes(&self) -> Vec<NodeId> {
+        let has_watchdogs =
+            self.policy.has_watchdog || (self.policy.can_fence && !self.policy.has_fence_device);
+        if !has_watchdogs || !self.view.quorate || self.trusts_records() {
+            return Vec::new();
+        }
+        let records = self.store.records().values();
+        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
+        absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()
+    }
+
+    /// Delays the election while a report may still arrive. A DC would record the members as active,
+    /// and they would not ask again.
+    pub(super) fn update_inquiry(&mut self, now: Now) {
+        let nodes = self.inquired_nodes();
+        if self.sightings.note_inquired(&nodes) {
+            self.await_absent_nodes(now, PCSD_WAIT_MS);
+        }
+        let abstains = !nodes.is_empty() && self.listening.is_active(now.monotonic);
+        if abstains == self.consensus.abstains() {
+            return;
+        }
+        if !abstains {
+            self.expect_watchdog(now);
+        }
+        self.notify_consensus(now, raft::Event::Abstain(abstains));
+    }
+
+    /// Returns `true` if sbd must not learn of this node's quorum yet, unless it already has.
+    ///
+    /// The node then promises no reset, so no other node relies on one.
+    pub fn postpones_watchdog(&self) -> bool {
+        self.consensus.abstains() || self.hold().is_some()
+    }
+}
