@@ -14,7 +14,14 @@ use super::node_core::NodeCore;
 impl NodeCore {
     /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
     pub fn questioned_nodes(&self) -> Vec<NodeId> {
-        if self.policy.has_fence_device { self.doubted_nodes() } else { self.inquired_nodes() }
+        if !self.view.quorate && self.consensus.has_superseded_peer() {
+            // That peer has had its report first. All members are to name the same cause.
+            self.outdated_absent_nodes()
+        } else if self.policy.has_fence_device {
+            self.doubted_nodes()
+        } else {
+            self.inquired_nodes()
+        }
     }
 
     /// Returns the absent nodes that may have continued alone, if the members have watchdogs and have
@@ -22,9 +29,11 @@ impl NodeCore {
     fn inquired_nodes(&self) -> Vec<NodeId> {
         let has_watchdogs =
             self.policy.has_watchdog || (self.policy.can_fence && !self.policy.has_fence_device);
-        if !has_watchdogs || !self.view.quorate || self.trusts_records() {
-            return Vec::new();
-        }
+        let applies = has_watchdogs && self.view.quorate && !self.trusts_records();
+        if applies { self.outdated_absent_nodes() } else { Vec::new() }
+    }
+
+    fn outdated_absent_nodes(&self) -> Vec<NodeId> {
         let records = self.store.records().values();
         let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
         absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()

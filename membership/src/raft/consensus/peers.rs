@@ -407,6 +407,12 @@ impl Consensus {
             && greeting.is_none_or(|greeting| !greeting.is_superseded)
     }
 
+    /// Returns `true` if another member has announced that its log was given up.
+    pub fn has_superseded_peer(&self) -> bool {
+        let present = self.peers.iter().filter(|(node, _)| self.is_present(**node));
+        present.filter_map(|(_, peer)| peer.greeting()).any(|greeting| greeting.is_superseded)
+    }
+
     /// Processes a packet from a peer.
     pub(super) fn receive(&mut self, from: NodeId, bytes: &[u8], out: &mut Vec<Effect>) {
         let is_peer = from != self.config.node && self.is_present(from);

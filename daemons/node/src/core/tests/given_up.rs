@@ -567,3 +567,16 @@ fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a
         assert_eq!(cluster.core(ONE).postpones_watchdog(), has_continued);
     }
 }
+
+#[test]
+fn a_node_still_asks_after_the_report_to_another_member_has_cost_it_the_quorum() {
+    let (mut cluster, three) = (Cluster::with(3, FENCED, &["a"]), NodeId(3));
+    [ONE, TWO, three].into_iter().for_each(|node| cluster.power_off(node));
+    [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&[ONE, TWO], false);
+    cluster.run(1_000);
+    assert_eq!(cluster.core(TWO).questioned_nodes(), []);
+    cluster.input(ONE, Input::PromotedElsewhere { by: three, promotion: 9 });
+    cluster.run(1_000);
+    assert_eq!(cluster.core(TWO).questioned_nodes(), [three]);
+}
