@@ -25,6 +25,7 @@ impl Controller {
             return;
         }
         self.give_up_on(now, node, out);
+        self.record_watchdog(now, node, out);
         self.want_plan(now, Urgency::Now, Reason::Unresponsive(self.name(node)));
     }
 

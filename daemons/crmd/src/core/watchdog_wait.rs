@@ -27,16 +27,27 @@ impl Controller {
     }
 
     /// Adds a member's watchdog to its record in the replicated log, if that record marks the
-    /// member's current boot as `Active`.
+    /// member's current boot as `Active`, or if the watchdog is needed to fence that boot.
     pub(super) fn record_watchdog(&mut self, now: Now, node: NodeId, out: &mut Vec<Effect>) {
         let boot = self.nodes.view().members.get(&node).map(|member| member.boot);
         let is_active = |boot: &BootId| {
             let record = self.records.get(node);
             record.is_some_and(|r| r.state == RecordState::Active && r.boot == *boot)
         };
-        if let Some(boot) = boot.filter(is_active) {
+        if let Some(boot) = boot.filter(|boot| is_active(boot) || self.needs_watchdog(node, *boot))
+        {
             self.propose_active(now, node, boot, false, out);
         }
+    }
+
+    /// Returns `true` if an unresponsive member may run resources in a boot that the log lacks, as it
+    /// can if quorum is ignored. A fencing relies only on a watchdog in the log.
+    fn needs_watchdog(&self, node: NodeId, boot: BootId) -> bool {
+        self.members.get(node).is_some_and(|member| member.fault().is_some())
+            && !self.remotes.contains(node)
+            && self.watchdog_of(node).is_some()
+            && self.records.get(node).is_none_or(|record| record.boot != boot)
+            && !self.has_started_nothing(node)
     }
 
     /// Returns the watchdog that a member has reported since its daemon last started.

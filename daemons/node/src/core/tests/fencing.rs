@@ -738,3 +738,21 @@ fn a_node_that_is_lost_after_it_has_asked_to_be_fenced_is_still_fenced() {
     cluster.run(20_000);
     assert_eq!(cluster.fenced, ["reboot n3"]);
 }
+
+#[test]
+fn the_log_gets_the_watchdog_of_a_hung_node_that_may_have_served_without_it() {
+    // Unlike `FENCED`, this spelling adds no device.
+    let properties = [("stonith-enabled", "on"), ("no-quorum-policy", "ignore")];
+    let (mut cluster, all) = (Cluster::with(3, &properties, &["a"]), [1, 2, 3].map(NodeId));
+    all.iter().for_each(|node| cluster.power_off(*node));
+    for node in all {
+        cluster.start(node, false);
+        cluster.host(node).executor_hangs = true;
+    }
+    cluster.view(&all, true);
+    all.iter().for_each(|node| register_watchdog(&mut cluster, *node));
+    cluster.run(90_000);
+    let dc = cluster.dc();
+    let boot = cluster.host(dc).boot;
+    assert!(is_recorded(&cluster, dc) && cluster.core(dc).store().records()[&dc].boot == boot);
+}

@@ -538,18 +538,14 @@ fn a_doubted_node_that_the_operator_has_confirmed_off_is_not_fenced_after_anothe
 #[test]
 fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a_dc() {
     let three = NodeId(3);
+    let guarded = || Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 };
     for has_continued in [true, false] {
         // Unlike `FENCED`, this spelling adds no device.
         let mut cluster = Cluster::with(3, &[("stonith-enabled", "on")], &["a"]);
-        for node in [ONE, TWO, three] {
-            cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
-        }
+        [ONE, TWO, three].into_iter().for_each(|node| cluster.input(node, guarded()));
         cluster.run(3_000);
         [ONE, TWO, three].into_iter().for_each(|node| cluster.power_off(node));
-        for node in [ONE, TWO] {
-            cluster.start(node, false);
-            cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
-        }
+        [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
         cluster.view(&[ONE, TWO], true);
         cluster.run(4_000);
         for node in [ONE, TWO] {
@@ -561,6 +557,8 @@ fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a
                 cluster.input(node, Input::PromotedElsewhere { by: three, promotion: 9 });
             }
         }
+        cluster.run(1_500);
+        [ONE, TWO].into_iter().for_each(|node| cluster.input(node, guarded()));
         cluster.run(60_000);
         assert_eq!(cluster.active_nodes("a").is_empty(), has_continued);
         assert_eq!(cluster.core(ONE).questioned_nodes().is_empty(), !has_continued);
