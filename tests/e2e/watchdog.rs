@@ -21,7 +21,8 @@ pub(crate) const TESTS: &[Scenario] = &[
     }),
 ];
 
-const SOURCES: &str = env!("CARGO_MANIFEST_DIR");
+/// The hosts do not see this directory if it lies in a home directory.
+const UNITS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/daemons/pcsd/units");
 
 fn both_are_guarded(world: &World) -> TestResult {
     world.wait_online(0, 2)?;
@@ -132,7 +133,13 @@ fn built_in_agents(world: &mut World) -> TestResult {
 }
 
 fn under_systemd(world: &mut World) -> TestResult {
-    let units = format!("{SOURCES}/daemons/pcsd/units");
+    let units = "/run/units";
+    world.run_ok(0, &format!("mkdir {units}"))?;
+    for unit in std::fs::read_dir(UNITS)? {
+        let unit = unit?;
+        let copy = format!("{units}/{}", unit.file_name().display());
+        world.host(0).write_file(&copy, &std::fs::read_to_string(unit.path())?)?;
+    }
     // Check that no unit uses a dependency type through which systemd would propagate an automatic
     // restart to another unit. corosync-qdevice.service has no process that a restart could end.
     let strict = "^(Requires|RequiredBy|Requisite|BindsTo|PartOf|PropagatesStopTo)=";
@@ -149,7 +156,10 @@ fn under_systemd(world: &mut World) -> TestResult {
              ln -sf /lib/systemd/system/sbd.service {links}/$unit.service.requires/; done"
         ),
     )?;
-    world.run_ok(0, &format!("sh {SOURCES}/packaging/after-install upgrade"))?;
+    world
+        .host(0)
+        .write_file("/run/after-install", include_str!("../../packaging/after-install"))?;
+    world.run_ok(0, "sh /run/after-install upgrade")?;
     let found = world.run_ok(0, &format!("find {links} -name sbd.service"))?.stdout;
     ensure(found.trim() == format!("{links}/pacemaker.service.wants/sbd.service"), || found)?;
 
