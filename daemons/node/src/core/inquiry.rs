@@ -42,11 +42,10 @@ impl NodeCore {
     /// Delays the election while a report may still arrive. A DC would record the members as active,
     /// and they would not ask again.
     pub(super) fn update_inquiry(&mut self, now: Now) {
-        let nodes = self.inquired_nodes();
-        if self.sightings.note_inquired(&nodes) {
-            self.await_absent_nodes(now, PCSD_WAIT_MS);
-        }
-        let abstains = !nodes.is_empty() && self.listening.is_active(now.monotonic);
+        self.sightings.note_inquired(self.inquired_nodes(), now.monotonic + PCSD_WAIT_MS);
+        // Another node that leads has had its own wait, and now waits for this node's watchdog.
+        let is_led = self.leadership().leader.is_some_and(|node| node != self.settings.me);
+        let abstains = !is_led && self.sightings.is_inquiring(now.monotonic);
         if abstains == self.consensus.abstains() {
             return;
         }

@@ -298,7 +298,7 @@ impl NodeCore {
             self.listening.forget_stall();
         }
         let stall_ms = self.listening.note_input(now.monotonic, self.settings.token_ms);
-        self.sightings.extend_in_service(stall_ms);
+        self.sightings.note_stall(stall_ms);
         if self.consensus.is_late(now.monotonic) && !matches!(input, Input::Tick) {
             // Give raft a tick before handling the input. This process has stalled, so another node
             // may have become the leader.

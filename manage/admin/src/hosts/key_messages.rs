@@ -90,7 +90,7 @@ impl fmt::Display for KeyProgress {
                 )
             }
             Self::Abandoned => f.write_str(
-                "Warning: this node has missed the last change of the key, so all nodes return to \
+                "Warning: the key of the last change will not be used, and all nodes return to \
                  the earlier key. To replace it, run 'pcs cluster authkey corosync' again",
             ),
             Self::OldKeysKept { absent } => write!(

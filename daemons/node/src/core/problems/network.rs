@@ -236,10 +236,10 @@ impl NodeCore {
             return None;
         }
         // The side that serves has the right key, however few nodes it has.
-        let successor = self.replaced_by().map(|node| self.name_of(node));
-        let serves = self.view.quorate && successor.is_none() && !self.consensus.abstains();
+        let is_replaced = self.replaced_by().is_some();
+        let serves = self.view.quorate && !is_replaced && !self.consensus.abstains();
         let fault = match why {
-            Unreadable::WrongKey if successor.as_deref() == Some(peer) => FaultySide::Local,
+            Unreadable::WrongKey if is_replaced => FaultySide::Local,
             Unreadable::WrongKey if serves => FaultySide::Remote,
             Unreadable::WrongKey | Unreadable::OtherCluster | Unreadable::OtherVersion => fault,
         };

@@ -55,6 +55,7 @@ pub(in crate::core) struct Sightings {
     predating_unfencing: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
     inquired: Vec<NodeId>,
+    inquiry_ends: Monotonic,
     saved: Option<Met>,
     is_unfencing: bool,
     displaced: BTreeSet<NodeId>,
@@ -117,9 +118,10 @@ impl Sightings {
         self.in_service.insert(node, until);
     }
 
-    /// Extends the reports by the length of a stall, in which this node could not ask for new ones.
-    pub(in crate::core) fn extend_in_service(&mut self, stall_ms: u64) {
-        for until in self.in_service.values_mut() {
+    /// Extends the reports and the wait for them by the length of a stall, in which this node could
+    /// not ask.
+    pub(in crate::core) fn note_stall(&mut self, stall_ms: u64) {
+        for until in self.in_service.values_mut().chain([&mut self.inquiry_ends]) {
             *until = *until + stall_ms;
         }
     }
@@ -170,11 +172,16 @@ impl Sightings {
         std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
     }
 
-    /// Records the nodes that are asked before an election. Returns `true` if one is new.
-    pub(in crate::core) fn note_inquired(&mut self, nodes: &[NodeId]) -> bool {
-        let has_new = nodes.iter().any(|node| !self.inquired.contains(node));
-        nodes.clone_into(&mut self.inquired);
-        has_new
+    /// Records the nodes that are asked before an election. If one is new, the wait lasts `until` then.
+    pub(in crate::core) fn note_inquired(&mut self, nodes: Vec<NodeId>, until: Monotonic) {
+        if nodes.iter().any(|node| !self.inquired.contains(node)) {
+            self.inquiry_ends = until;
+        }
+        self.inquired = nodes;
+    }
+
+    pub(in crate::core) fn is_inquiring(&self, now: Monotonic) -> bool {
+        !self.inquired.is_empty() && now < self.inquiry_ends
     }
 
     /// Records whether this node is being unfenced. Returns `true` if that has changed.

@@ -578,3 +578,23 @@ fn a_node_still_asks_after_the_report_to_another_member_has_cost_it_the_quorum()
     cluster.run(1_000);
     assert_eq!(cluster.core(TWO).questioned_nodes(), [three]);
 }
+
+#[test]
+fn a_booted_node_does_not_postpone_its_watchdog_while_another_one_leads() {
+    let properties = [("stonith-enabled", "on"), ("no-quorum-policy", "ignore")];
+    let (mut cluster, three) = (Cluster::with(3, &properties, &[]), NodeId(3));
+    for node in [ONE, TWO, three] {
+        cluster.input(node, Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 });
+    }
+    cluster.run(3_000);
+    cluster.act(three, Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.act(TWO, Action::Leave { all: false });
+    cluster.run(3_000);
+    cluster.power_off(TWO);
+    cluster.start(TWO, false);
+    cluster.view(&[ONE, TWO], true);
+    cluster.run(1_500);
+    assert_eq!(cluster.core(TWO).questioned_nodes(), [three]);
+    assert!(!cluster.core(TWO).postpones_watchdog());
+}
