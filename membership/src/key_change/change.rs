@@ -177,7 +177,7 @@ impl Change {
         self.last_phase != Phase::Finish
     }
 
-    /// Returns `true` if this change goes back behind the last one in `survey`, to an earlier key.
+    /// Returns `true` if this change distributes an earlier key than the last one in `survey`.
     pub fn abandons_key(&self, survey: &Survey) -> bool {
         let has_key = |host: &&HostState| host.newest == Some(self.key.fingerprint());
         let (keeping, others): (Vec<_>, Vec<_>) = survey.hosts.values().partition(has_key);

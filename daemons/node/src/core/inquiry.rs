@@ -15,7 +15,8 @@ impl NodeCore {
     /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
     pub fn questioned_nodes(&self) -> Vec<NodeId> {
         if !self.view.quorate && self.consensus.has_superseded_peer() {
-            // That peer has had its report first. All members are to name the same cause.
+            // A peer has learned that it was given up, which has ended the quorum. Keep asking, so
+            // that this node's status names the same cause.
             self.outdated_absent_nodes()
         } else if self.policy.has_fence_device {
             self.doubted_nodes()
@@ -43,7 +44,7 @@ impl NodeCore {
     /// and they would not ask again.
     pub(super) fn update_inquiry(&mut self, now: Now) {
         self.sightings.note_inquired(self.inquired_nodes(), now.monotonic + PCSD_WAIT_MS);
-        // Another node that leads has had its own wait, and now waits for this node's watchdog.
+        // A leader has already waited for the reports, and needs this node's watchdog soon.
         let is_led = self.leadership().leader.is_some_and(|node| node != self.settings.me);
         let abstains = !is_led && self.sightings.is_inquiring(now.monotonic);
         if abstains == self.consensus.abstains() {

@@ -130,7 +130,7 @@ impl PcsdProbes {
                 probe.report = Some(report);
             }
             if node.is_doubted && !probe.asks_for_log {
-                // The election may wait for only one check.
+                // Cancel the routine check. It could last until the election, and lacks the question.
                 probe.running = JoinSet::new();
             }
             let is_due =

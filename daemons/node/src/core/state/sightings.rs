@@ -172,7 +172,7 @@ impl Sightings {
         std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
     }
 
-    /// Records the nodes that are asked before an election. If one is new, the wait lasts `until` then.
+    /// Records the nodes that are asked before an election. A new one extends the wait to `until`.
     pub(in crate::core) fn note_inquired(&mut self, nodes: Vec<NodeId>, until: Monotonic) {
         if nodes.iter().any(|node| !self.inquired.contains(node)) {
             self.inquiry_ends = until;
