@@ -41,16 +41,24 @@ pub struct RequestStats {
 /// Requests `/` once and returns the response body.
 ///
 /// # Errors
-/// Returns an error unless a response with status 200 arrives.
+/// Returns an error unless a complete response with status 200 arrives.
 pub fn fetch_page(address: SocketAddr) -> io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, REQUEST_TIMEOUT)?;
     stream.set_read_timeout(Some(REQUEST_TIMEOUT))?;
     stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
     let mut text = String::new();
     stream.read_to_string(&mut text)?;
-    let is_good = text.split_whitespace().nth(1) == Some("200");
-    let body = text.split_once("\r\n\r\n").filter(|_| is_good);
-    body.map(|(_, body)| body.trim().to_owned()).ok_or_else(|| io::Error::other("no good answer"))
+    let body = complete_body(&text).ok_or_else(|| io::Error::other("no good answer"))?;
+    Ok(body.trim().to_owned())
+}
+
+/// Returns the body of a successful response. A server that is killed may send only a part of it.
+fn complete_body(response: &str) -> Option<&str> {
+    let (head, body) = response.split_once("\r\n\r\n")?;
+    let mut headers = head.lines().filter_map(|line| line.split_once(':'));
+    let length = headers.find(|(name, _)| name.eq_ignore_ascii_case("content-length"));
+    let is_complete = length.is_none_or(|(_, length)| length.trim().parse() == Ok(body.len()));
+    (head.split_whitespace().nth(1) == Some("200") && is_complete).then_some(body)
 }
 
 impl WebClient {
@@ -115,6 +123,16 @@ impl Drop for WebClient {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_truncated_response_is_no_answer() {
+        let head = "HTTP/1.0 200 OK\r\nContent-Length: 5\r\n\r\n";
+        assert_eq!(complete_body(&format!("{head}ser3\n")), Some("ser3\n"));
+        assert_eq!(complete_body("HTTP/1.0 200 OK\r\n\r\nser3"), Some("ser3"));
+        for response in [head, &format!("{head}se"), &head[..20], "HTTP/1.0 503 No\r\n\r\nser3"] {
+            assert_eq!(complete_body(response), None, "{response:?}");
+        }
+    }
 
     #[test]
     fn failures_are_counted_and_make_gaps() {
