@@ -407,14 +407,18 @@ impl NodeCore {
         self.consensus.superseded_by().or_else(|| self.serving_node())
     }
 
-    /// Returns the absent nodes that must report or be fenced, because they may have continued alone.
-    pub fn doubted_nodes(&self) -> Vec<NodeId> {
-        let records = self.store.records().values().filter(|_| self.view.quorate);
-        let doubted = records.filter(|record| self.is_doubted(record));
-        doubted
-            .map(|record| record.node)
-            .filter(|node| !self.view.members.contains_key(node))
-            .collect()
+    /// Returns the absent nodes that may have continued alone.
+    pub(super) fn outdated_absent_nodes(&self) -> Vec<NodeId> {
+        let records = self.store.records().values();
+        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
+        absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()
+    }
+
+    /// Returns the [outdated](Self::outdated_absent_nodes) nodes if this partition can fence them.
+    /// They must then report or be fenced.
+    pub(super) fn doubted_nodes(&self) -> Vec<NodeId> {
+        let can_fence = self.view.quorate && self.policy.has_fence_device;
+        if can_fence { self.outdated_absent_nodes() } else { Vec::new() }
     }
 
     /// Tells the fencer which nodes must not boot yet if it reboots them.

@@ -14,36 +14,30 @@ use super::node_core::NodeCore;
 impl NodeCore {
     /// Returns the absent nodes whose pcsd must be asked whether they have continued alone.
     pub fn questioned_nodes(&self) -> Vec<NodeId> {
-        if !self.view.quorate && self.consensus.has_superseded_peer() {
+        let asks = if self.view.quorate {
+            self.policy.has_fence_device || self.has_booted_with_watchdogs()
+        } else {
             // A peer has learned that it was given up, which has ended the quorum. Keep asking, so
             // that this node's status names the same cause.
-            self.outdated_absent_nodes()
-        } else if self.policy.has_fence_device {
-            self.doubted_nodes()
-        } else {
-            self.inquired_nodes()
-        }
+            self.consensus.has_superseded_peer()
+        };
+        if asks { self.outdated_absent_nodes() } else { Vec::new() }
     }
 
-    /// Returns the absent nodes that may have continued alone, if the members have watchdogs and have
-    /// not served since they started.
-    fn inquired_nodes(&self) -> Vec<NodeId> {
+    /// Returns `true` if the members have quorum and watchdogs, and have not served since they
+    /// started.
+    fn has_booted_with_watchdogs(&self) -> bool {
         let has_watchdogs =
             self.policy.has_watchdog || (self.policy.can_fence && !self.policy.has_fence_device);
-        let applies = has_watchdogs && self.view.quorate && !self.trusts_records();
-        if applies { self.outdated_absent_nodes() } else { Vec::new() }
-    }
-
-    fn outdated_absent_nodes(&self) -> Vec<NodeId> {
-        let records = self.store.records().values();
-        let absent = records.filter(|record| !self.view.members.contains_key(&record.node));
-        absent.filter(|record| self.may_be_outdated(record)).map(|record| record.node).collect()
+        has_watchdogs && self.view.quorate && !self.trusts_records()
     }
 
     /// Delays the election while a report may still arrive. A DC would record the members as active,
     /// and they would not ask again.
     pub(super) fn update_inquiry(&mut self, now: Now) {
-        self.sightings.note_inquired(self.inquired_nodes(), now.monotonic + PCSD_WAIT_MS);
+        let awaited =
+            if self.has_booted_with_watchdogs() { self.questioned_nodes() } else { Vec::new() };
+        self.sightings.note_inquired(awaited, now.monotonic + PCSD_WAIT_MS);
         // A leader has already waited for the reports, and needs this node's watchdog soon.
         let is_led = self.leadership().leader.is_some_and(|node| node != self.settings.me);
         let abstains = !is_led && self.sightings.is_inquiring(now.monotonic);

@@ -183,6 +183,8 @@ async fn reachable(destinations: Vec<Destination>) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::future::pending;
+
     use super::*;
 
     fn conclusion(is_running: bool, log: Option<StoredLog>, has_asked: bool) -> Option<Input> {
@@ -235,6 +237,35 @@ mod tests {
             let input = conclusion(is_running, Some(log), true);
             assert!(matches!(input, Some(Input::PromotedElsewhere { promotion: 8, .. })));
         }
+    }
+
+    #[tokio::test]
+    async fn a_doubt_replaces_a_running_routine_check_once() {
+        let root = tempfile::tempdir().unwrap();
+        let mut probes = PcsdProbes {
+            known_hosts: root.path().join("known-hosts"),
+            cluster: ClusterIdentity::default(),
+            probes: BTreeMap::new(),
+        };
+        let hanging = probes.probes.entry(NodeId(2)).or_default().running.spawn(pending());
+        let poll = |probes: &mut PcsdProbes, is_doubted| {
+            let (name, addresses) = ("n2".to_owned(), Vec::new());
+            let node = AbsentNode { name, addresses, is_doubted, has_precedence: false };
+            probes.poll(FIRST_CHECK, [(NodeId(2), node)].into(), 0);
+        };
+        poll(&mut probes, false);
+        tokio::task::yield_now().await;
+        assert!(!hanging.is_finished());
+        poll(&mut probes, true);
+        tokio::task::yield_now().await;
+        let probe = probes.probes.get_mut(&NodeId(2)).unwrap();
+        assert!(hanging.is_finished() && probe.asks_for_log && probe.running.len() == 1);
+
+        probe.running = JoinSet::new();
+        let asking = probe.running.spawn(pending());
+        poll(&mut probes, true);
+        tokio::task::yield_now().await;
+        assert!(!asking.is_finished());
     }
 
     #[tokio::test]

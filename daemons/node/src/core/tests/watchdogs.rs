@@ -119,6 +119,27 @@ fn a_node_that_was_lost_before_it_joined_does_not_continue_alone_later() {
 }
 
 #[test]
+fn the_survivor_of_a_booted_pair_remembers_its_peer_while_it_waits_for_a_report() {
+    let (mut cluster, _, all) = with_rebooted_node(2, &EvenSplit::ByDevice);
+    let (survivor, lost) = (all[0], all[1]);
+    all.iter().for_each(|node| cluster.power_off(*node));
+    for node in &all {
+        cluster.start(*node, false);
+        cluster.input(*node, Input::EvenSplit(EvenSplit::ByDevice));
+        cluster.input(*node, Input::Guarded { watchdog_ms: 2_000, ends_after_ms: 5_000 });
+    }
+    cluster.view(&all, true);
+    while !cluster.core(survivor).consensus().has_met(lost) && cluster.deliver_one() {}
+    cluster.power_off(lost);
+    cluster.view(&[survivor], true);
+    cluster.run(1_000);
+    assert_eq!(cluster.core(survivor).questioned_nodes(), [lost]);
+    assert!(cluster.core(survivor).consensus().has_met(lost));
+    cluster.run(30_000);
+    assert_eq!(cluster.active_nodes("a"), [survivor]);
+}
+
+#[test]
 fn a_restarted_daemon_still_knows_that_a_lost_node_never_joined() {
     let (mut cluster, node, _) = with_rebooted_node(2, &EvenSplit::ByDevice);
     let other = cluster.dc();
