@@ -236,21 +236,23 @@ impl NodeCore {
             return None;
         }
         // The side that serves has the right key, however few nodes it has.
-        let is_replaced = self.replaced_by().is_some();
-        let serves = self.view.quorate && !is_replaced && !self.consensus.abstains();
+        let is_unreadable = |name: &String| {
+            warnings.iter().any(|warning| {
+                matches!(warning, Warning::Unreadable { node, why: cause, .. } if node == name && *cause == why)
+            })
+        };
+        let successor = self.replaced_by().map(|node| self.name_of(node));
+        let serves = self.view.quorate && successor.is_none() && !self.consensus.abstains();
         let fault = match why {
-            Unreadable::WrongKey if is_replaced => FaultySide::Local,
+            Unreadable::WrongKey if successor.as_ref().is_some_and(is_unreadable) => {
+                FaultySide::Local
+            }
             Unreadable::WrongKey if serves => FaultySide::Remote,
             Unreadable::WrongKey | Unreadable::OtherCluster | Unreadable::OtherVersion => fault,
         };
         let (odd, mut others) = match fault {
             FaultySide::Remote if !members.is_empty() => (peer, members),
             FaultySide::Local => {
-                let is_unreadable = |name: &String| {
-                    warnings.iter().any(|warning| {
-                        matches!(warning, Warning::Unreadable { node, why: cause, .. } if node == name && *cause == why)
-                    })
-                };
                 let names = self.settings.nodelist.values().map(ToString::to_string);
                 (me.as_str(), names.filter(is_unreadable).collect())
             }
