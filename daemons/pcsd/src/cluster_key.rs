@@ -1,6 +1,6 @@
-//! Takes the steps of a key change on this host: first in the files, then in the node daemon.
+//! Takes the steps of a key change on this host.
 //!
-//! The files come first, so that a daemon that restarts has every step that this host has confirmed.
+//! A running node daemon decides on each step, and puts its [`StagedFile`] in place.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::Shutdown;
@@ -8,7 +8,10 @@ use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use membership::heartbeat::{change_file, key_file, key_socket, read_change_record};
+use membership::heartbeat::{
+    StagedFile, StagedStep, change_file, discard_staged_keys, key_file, key_socket,
+    read_change_record,
+};
 use membership::key_change::{ChangeRecord, DaemonState, Key, Keys, Step};
 use model::Paths;
 
@@ -32,26 +35,44 @@ pub(crate) fn change(paths: &Paths, form: &Form) -> Result<String, RequestError>
 }
 
 fn take_step(paths: &Paths, step: &Step) -> Result<(), RequestError> {
+    let mut is_repeated = false;
+    loop {
+        let staged = StagedStep { step: step.clone(), file: stage(paths, step)? };
+        let Err(error) = commit(paths, &staged) else { return Ok(()) };
+        // A daemon that was starting has discarded the file.
+        let is_gone = staged.file.is_some_and(|file| !file.cancel());
+        if !is_gone || std::mem::replace(&mut is_repeated, true) {
+            return Err(error);
+        }
+    }
+}
+
+/// Prepares the file that `step` changes. Returns `None` if the files already have the step.
+fn stage(paths: &Paths, step: &Step) -> Result<Option<StagedFile>, RequestError> {
+    // The daemon may still have a request of a pcsd that was killed.
+    discard_staged_keys(&read_conf(paths)?, paths);
     let (file, keys) = read(paths)?;
     let next = keys.after(step).map_err(|error| RequestError::Refused(error.to_string()))?;
-    if let Some(id) = ask_daemon(paths, None)?.and_then(|daemon| step.would_cut_off(&daemon)) {
-        let name = read_conf(paths)?.nodes.get(&id).map(|node| node.name.to_string());
-        let name = name.unwrap_or_else(|| format!("node {id}"));
-        return Err(RequestError::Refused(format!("{name} was left out, but may be running")));
-    }
-    let write = |old: &Keys, new: &Keys| {
-        if new.current != old.current {
-            store::write(&file, &new.current.0, KEY_MODE)?;
-        }
-        if new.record == old.record { Ok(()) } else { write_record(paths, &new.record) }
+    let (target, bytes) = if next.current != keys.current {
+        (file, next.current.0)
+    } else if next.record != keys.record {
+        (change_file(paths), serde_json::to_vec(&next.record).map_err(RequestError::host)?)
+    } else {
+        return Ok(None);
     };
-    write(&keys, &next)?;
-    let taken = ask_daemon(paths, Some(step)).map(drop);
-    // The daemon would otherwise take the refused step at its next start.
-    if matches!(taken, Err(RequestError::Refused(_))) {
-        write(&next, &keys)?;
+    StagedFile::write(&target, &bytes, KEY_MODE).map(Some).map_err(RequestError::host)
+}
+
+fn commit(paths: &Paths, staged: &StagedStep) -> Result<(), RequestError> {
+    if ask_daemon(paths, Some(staged))?.is_none() {
+        staged.file.iter().try_for_each(StagedFile::commit).map_err(RequestError::host)?;
     }
-    taken
+    // An earlier request for the same step may have ended before this point.
+    for file in [read(paths)?.0, change_file(paths)] {
+        let directory = file.parent().unwrap_or(&file);
+        exec::files::sync_directory(directory).map_err(RequestError::host)?;
+    }
+    Ok(())
 }
 
 /// Ends the last change, after the key was replaced while the cluster was stopped. The new record
@@ -96,7 +117,10 @@ fn read(paths: &Paths) -> Result<(PathBuf, Keys), RequestError> {
 }
 
 /// Sends a request to the node daemon. Returns `None` if no daemon runs.
-fn ask_daemon(paths: &Paths, step: Option<&Step>) -> Result<Option<DaemonState>, RequestError> {
+fn ask_daemon(
+    paths: &Paths,
+    step: Option<&StagedStep>,
+) -> Result<Option<DaemonState>, RequestError> {
     // A daemon binds the socket for keys first. One that has only the other socket is older.
     let is_running = UnixStream::connect(paths.node_socket()).is_ok();
     let is_stopped = |error: &io::Error| {
@@ -185,23 +209,45 @@ mod tests {
         assert!(read_change_record(&paths).unwrap().id.number > 0, "a skipped host has 0");
     }
 
-    #[test]
-    fn a_step_that_the_daemon_refuses_is_taken_back() {
+    type Reaction = fn(&Paths, &StagedFile) -> Result<DaemonState, String>;
+
+    /// Switches the key beside a daemon that handles each request with the next of `reactions`.
+    /// Returns whether the step is confirmed, and the first byte of the key file.
+    fn switch_with_daemon(reactions: &[Reaction]) -> (bool, u8) {
         let (_root, paths) = host(|_| String::new());
         store::write(&paths.corosync_authkey(), &[1; 128], KEY_MODE).unwrap();
         take_step(&paths, &accept()).unwrap();
         std::fs::create_dir_all(paths.run_dir()).unwrap();
         let socket = std::os::unix::net::UnixListener::bind(key_socket(&paths)).unwrap();
-        let daemon = std::thread::spawn(move || {
-            for response in [Ok(DaemonState::default()), Err("no")] {
-                let (mut pcsd, _) = socket.accept().unwrap();
-                pcsd.read_to_end(&mut Vec::new()).unwrap();
-                serde_json::to_writer(pcsd, &response).unwrap();
-            }
+        let stored = || std::fs::read(paths.corosync_authkey()).unwrap()[0];
+        let taken = std::thread::scope(|scope| {
+            scope.spawn(|| {
+                for react in reactions {
+                    let (pcsd, _) = socket.accept().unwrap();
+                    let request: StagedStep = serde_json::from_reader(&pcsd).unwrap();
+                    assert_eq!(stored(), 1, "only the daemon may change the file");
+                    serde_json::to_writer(pcsd, &react(&paths, &request.file.unwrap())).unwrap();
+                }
+            });
+            take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() })
         });
-        assert!(take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() }).is_err());
-        daemon.join().unwrap();
-        assert_eq!(std::fs::read(paths.corosync_authkey()).unwrap(), [1; 128]);
+        let files = std::fs::read_dir(paths.corosync_authkey().parent().unwrap()).unwrap();
+        assert_eq!(files.count(), 3, "a staged file is left");
+        (taken.is_ok(), stored())
+    }
+
+    #[test]
+    fn a_running_daemon_decides_whether_the_file_changes() {
+        let takes: Reaction =
+            |_, file| file.commit().map(|()| DaemonState::default()).map_err(|e| e.to_string());
+        let starts: Reaction = |paths, file| {
+            discard_staged_keys(&read_conf(paths).unwrap(), paths);
+            Err(file.commit().unwrap_err().to_string())
+        };
+        assert_eq!(switch_with_daemon(&[|_, _| Err("no".to_owned())]), (false, 1));
+        assert_eq!(switch_with_daemon(&[takes]), (true, 2));
+        assert_eq!(switch_with_daemon(&[starts, takes]), (true, 2));
+        assert_eq!(switch_with_daemon(&[starts, starts]), (false, 1));
     }
 
     #[test]

@@ -13,7 +13,7 @@ use model::{Monotonic, NodeId};
 
 use crate::invariants::keys;
 use crate::protection::Protection;
-use crate::state::key_change::{DaemonKeys, KeyCommand, KeyRequest, numbered_key};
+use crate::state::key_change::{KeyCommand, KeyRequest, numbered_key};
 use crate::world::World;
 
 /// The result of one attempt to handle a request.
@@ -49,20 +49,15 @@ impl World {
         if self.keys.next_command_at <= self.now {
             self.type_key_command();
         }
-        for mut request in std::mem::take(&mut self.keys.requests) {
-            // pcsd handles one request at a time.
-            let mut others = self.keys.requests.iter();
-            let is_busy = others.any(|other| other.is_written() && other.to == request.to);
-            let is_due = request.due <= self.now && !is_busy;
-            match if is_due { self.handle_key_request(&mut request) } else { Handled::Later } {
-                Handled::Later if request.is_written() => self.keys.requests.insert(0, request),
+        for request in std::mem::take(&mut self.keys.requests) {
+            let is_due = request.due <= self.now;
+            match if is_due { self.handle_key_request(&request) } else { Handled::Later } {
                 Handled::Later => self.keys.requests.push(request),
                 Handled::Confirmed => self.confirm_key_step(&request),
                 Handled::Failed(why) => self.abandon_key_command(request.command, &why),
             }
             self.record_check(keys::check(self));
         }
-        self.keys.requests.sort_by_key(|request| !request.is_written());
     }
 
     fn type_key_command(&mut self) {
@@ -128,8 +123,7 @@ impl World {
             let longest = self.keys.random.weighted(&[(8, 100), (1, 2_000)]);
             let due = self.now + phase.map_or(0, Phase::delay_ms) + self.keys.random.below(longest);
             let (to, step, hosts) = ((node, self.host(node).boots), step.clone(), hosts.clone());
-            let request = KeyRequest { command: number, to, step, hosts, due, replaced: None };
-            self.keys.requests.push(request);
+            self.keys.requests.push(KeyRequest { command: number, to, step, hosts, due });
         }
     }
 
@@ -137,48 +131,43 @@ impl World {
         self.hosts.get(&node).is_some_and(|host| host.is_in_boot(boots))
     }
 
-    /// Takes a step as pcsd does: it checks the step, writes the files, and tells the daemon.
-    fn handle_key_request(&mut self, request: &mut KeyRequest) -> Handled {
+    /// Takes a step as a host does: a running daemon checks it, and changes together with the files.
+    fn handle_key_request(&mut self, request: &KeyRequest) -> Handled {
         let node = request.to.0;
-        if !self.is_in_same_boot(request.to) || (!self.calm && self.keys.random.permille(15)) {
+        if !self.is_in_same_boot(request.to) || self.loses_pcsd() {
             return Handled::Failed(format!("the pcsd of n{node} has ended"));
         }
         if self.is_main_loop_paused(node) {
             return Handled::Later;
         }
+        let keys = match self.keys.files[&node].after(&request.step) {
+            Ok(keys) => keys,
+            Err(error) => return Handled::Failed(format!("n{node}: {error}")),
+        };
         let daemon = self.key_daemon_state(node);
         if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
-            self.keys.files.extend(request.replaced.take().map(|keys| (node, keys)));
             return Handled::Failed(format!("n{node}: n{other} may be running"));
         }
-        if !request.is_written() {
-            request.replaced = match self.keys.files[&node].after(&request.step) {
-                Ok(keys) => self.keys.files.insert(node, keys),
-                Err(error) => return Handled::Failed(format!("n{node}: {error}")),
-            };
-            self.note(|| format!("n{node} writes {:?}", request.step));
-            self.follow_included_hosts(request);
-            self.follow_key_step_with_fault(node);
-            if self.keys.random.permille(200) {
-                return Handled::Later;
-            }
+        self.note(|| format!("n{node} takes {:?}", request.step));
+        self.keys.files.insert(node, keys);
+        if !self.forgets_new_key(&request.step) {
+            self.keys.load(node);
         }
-        let keys = match self.keys.daemons.get(&node).filter(|_| self.hosts[&node].core.is_some()) {
-            Some(daemon) => daemon.keys.after(&request.step),
-            None => Ok(self.keys.files[&node].clone()),
-        };
-        let keys = match keys {
-            Ok(_) if self.forgets_new_key(&request.step) => return Handled::Confirmed,
-            Ok(keys) => keys,
-            Err(error) => return Handled::Failed(format!("the daemon of n{node}: {error}")),
-        };
-        self.keys.daemons.insert(node, DaemonKeys::new(keys));
+        self.follow_included_hosts(request);
         for (from, to) in self.connections_of(node) {
             if !self.keys.may_connect(from, to) {
                 self.break_wire(from, to);
             }
         }
+        self.follow_key_step_with_fault(node);
+        if self.loses_pcsd() {
+            return Handled::Failed(format!("the pcsd of n{node} has ended after the step"));
+        }
         Handled::Confirmed
+    }
+
+    fn loses_pcsd(&mut self) -> bool {
+        !self.calm && self.keys.random.permille(12)
     }
 
     fn forgets_new_key(&self, step: &Step) -> bool {

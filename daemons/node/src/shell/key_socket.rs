@@ -1,10 +1,10 @@
 //! Holds the cluster keys of the running daemon, and takes the steps of a key change from pcsd.
 //!
-//! pcsd changes the files first, and then sends the same step here. The socket is bound before the
-//! files are read, so a starting daemon either finds a step in the files or receives it.
+//! The daemon puts the [`StagedFile`] of a step in place when it takes the step, so it always has the
+//! keys that it would read after a restart.
 //!
-//! A request is an `Option<Step>` as JSON, and the response is a `Result<DaemonState, String>`. A
-//! request without a step only asks for the state.
+//! A request is an `Option<StagedStep>` as JSON, and the response is a `Result<DaemonState, String>`.
+//! A request without a step only asks for the state.
 
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
@@ -12,6 +12,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use corosync_conf::Conf;
+use membership::heartbeat::{StagedFile, StagedStep, StagingError};
 use membership::key_change::{DaemonState, Keys, Step, StepError};
 use membership::seal::{Cipher, KeyTooShort, Keyring};
 use model::NodeId;
@@ -34,7 +35,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(100);
 /// A request from pcsd.
 #[derive(Debug)]
 pub(super) struct KeyRequest {
-    pub(super) step: Option<Step>,
+    pub(super) step: Option<StagedStep>,
     pub(super) reply: oneshot::Sender<Result<DaemonState, String>>,
 }
 
@@ -47,7 +48,9 @@ pub(super) enum KeyUseError {
     TooShort(#[from] KeyTooShort),
     #[error(transparent)]
     Trust(#[from] TrustError),
-    #[error("{0} was left out, but has just started")]
+    #[error(transparent)]
+    File(#[from] StagingError),
+    #[error("{0} was left out, but may be running")]
     WouldCutOff(String),
 }
 
@@ -90,17 +93,17 @@ impl ClusterKeys {
     /// Takes a step. Returns the new credentials, or `None` if the present ones still apply.
     pub(super) fn take(
         &mut self,
-        step: &Step,
+        StagedStep { step, file }: &StagedStep,
         state: &DaemonState,
         name_of: impl Fn(NodeId) -> String,
     ) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
         let next = self.keys.after(step)?;
-        let is_same = next.acts_like(&self.keys);
-        // pcsd has checked this before it wrote the files.
-        if let Some(node) = step.would_cut_off(state).filter(|_| !is_same) {
+        if let Some(node) = step.would_cut_off(state) {
             return Err(KeyUseError::WouldCutOff(name_of(node)));
         }
+        let is_same = next.acts_like(&self.keys);
         let credentials = if is_same { None } else { Some(self.derive(&next)?) };
+        file.iter().try_for_each(StagedFile::commit)?;
         self.keys = next;
         if !is_same {
             let change = match step {
@@ -153,24 +156,51 @@ mod tests {
 
     use super::*;
 
-    #[test]
-    fn a_step_that_would_cut_off_a_running_node_is_refused_and_changes_nothing() {
+    const ID: ChangeId = ChangeId { number: 1, nonce: 0 };
+
+    fn held() -> ClusterKeys {
         let keys = Keys { current: Key(vec![1; 128]), ..Keys::default() };
         let (me, name, requests) = (NodeId(1), "web".to_owned(), mpsc::channel(1).1);
-        let mut held = ClusterKeys { keys, me, name, cipher: Cipher::default(), requests };
-        let id = ChangeId { number: 1, nonce: 0 };
-        let accept = Step::Accept { id, key: Key(vec![2; 128]), left_out: [NodeId(3)].into() };
-        let mut take = |step: &Step, may_run: &[u32]| {
-            let may_run = may_run.iter().copied().map(NodeId).collect();
-            let state = DaemonState { may_run, ..DaemonState::default() };
-            let taken = held.take(step, &state, |node| format!("n{node}"));
-            taken.map(|credentials| credentials.is_some()).map_err(|error| error.to_string())
-        };
-        let refusal = Err("n3 was left out, but has just started".to_owned());
-        for step in [accept, Step::Switch { id, hosts: [me].into() }] {
-            assert_eq!(take(&step, &[1, 3]), refusal);
-            assert_eq!(take(&step, &[1]), Ok(true));
-            assert_eq!(take(&step, &[1]), Ok(false), "a repetition has no effect");
+        ClusterKeys { keys, me, name, cipher: Cipher::default(), requests }
+    }
+
+    fn accept() -> Step {
+        Step::Accept { id: ID, key: Key(vec![2; 128]), left_out: [NodeId(3)].into() }
+    }
+
+    fn take(held: &mut ClusterKeys, step: &StagedStep, may_run: &[u32]) -> Result<bool, String> {
+        let may_run = may_run.iter().copied().map(NodeId).collect();
+        let state = DaemonState { may_run, ..DaemonState::default() };
+        let taken = held.take(step, &state, |node| format!("n{node}"));
+        taken.map(|credentials| credentials.is_some()).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn a_step_that_would_cut_off_a_running_node_is_refused_and_changes_nothing() {
+        let (mut held, root) = (held(), tempfile::tempdir().unwrap());
+        let refusal = Err("n3 was left out, but may be running".to_owned());
+        let switch = Step::Switch { id: ID, hosts: [NodeId(1)].into() };
+        for (step, name) in [(accept(), "record"), (switch, "key")] {
+            let target = root.path().join(name);
+            let file = Some(StagedFile::write(&target, b"new", 0o400).unwrap());
+            let step = StagedStep { step, file };
+            assert_eq!(
+                (take(&mut held, &step, &[1, 3]), target.exists()),
+                (refusal.clone(), false)
+            );
+            assert_eq!((take(&mut held, &step, &[1]), target.exists()), (Ok(true), true));
+            let repetition = StagedStep { file: None, ..step };
+            assert_eq!(take(&mut held, &repetition, &[1]), Ok(false));
+            assert_eq!(take(&mut held, &repetition, &[1, 3]), refusal);
         }
+    }
+
+    #[test]
+    fn a_step_is_not_taken_if_its_file_cannot_be_replaced() {
+        let (mut held, root) = (held(), tempfile::tempdir().unwrap());
+        let file = StagedFile::write(&root.path().join("record"), b"new", 0o400).unwrap();
+        assert!(file.cancel());
+        let error = take(&mut held, &StagedStep { step: accept(), file: Some(file) }, &[1]);
+        assert!(error.unwrap_err().starts_with("cannot write") && !held.keys.is_changing());
     }
 }

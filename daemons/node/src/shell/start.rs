@@ -247,6 +247,7 @@ impl Host {
         let conf = read_conf(&paths.corosync_conf())?;
         log_warnings(&conf);
         let me = local_node(&conf, &paths.corosync_conf())?.clone();
+        heartbeat::discard_staged_keys(&conf, paths);
         let keys = heartbeat::read_keys(&conf, paths).map_err(|e| fatal(model::with_causes(&e)))?;
         if heartbeat::is_other_than_default(&keys.current.0, &paths.corosync_authkey()) {
             tracing::warn!(

@@ -46,15 +46,6 @@ pub(crate) struct KeyRequest {
     /// The hosts that take part in the change.
     pub(crate) hosts: BTreeSet<NodeId>,
     pub(crate) due: u64,
-    /// The former keys of the files, once these have the step.
-    pub(crate) replaced: Option<Keys>,
-}
-
-impl KeyRequest {
-    /// Returns `true` if the files have the step, and the daemon has not.
-    pub(crate) fn is_written(&self) -> bool {
-        self.replaced.is_some()
-    }
 }
 
 /// The state of key changes. It has no keys in a seed without them.
@@ -104,7 +95,7 @@ impl KeyChanges {
         })
     }
 
-    /// Gives a starting daemon the keys in the files of its host.
+    /// Gives a daemon the keys in the files of its host.
     pub(crate) fn load(&mut self, node: NodeId) {
         if let Some(keys) = self.files.get(&node) {
             self.daemons.insert(node, DaemonKeys::new(keys.clone()));
