@@ -26,6 +26,9 @@ const REFUSED: &str = "refused a heartbeat";
 const KEY: &str = "/etc/corosync/authkey";
 const RECORD: &str = "/etc/corosync/authkey.change";
 
+/// A file as a killed pcsd leaves it. A starting daemon must remove it.
+const STAGED: &str = "/etc/corosync/.authkey.1.staged";
+
 fn key(world: &World, host: usize) -> TestResult<String> {
     Ok(world.run_ok(host, &format!("sha256sum {KEY}"))?.stdout)
 }
@@ -128,9 +131,10 @@ fn interrupted(world: &mut World) -> TestResult {
 
     // With the keys mixed, a node of either kind restarts and joins.
     for host in [2, 0] {
-        world.run_ok(host, "pcs cluster stop")?;
+        world.run_ok(host, &format!("touch {STAGED} && pcs cluster stop"))?;
         world.crash(host)?;
         world.rejoin(host, 1, 3)?;
+        world.run_ok(host, &format!("test ! -e {STAGED}"))?;
     }
     let problem = world.until_reported(1, DOCTOR, Kind::KeyChangeUnfinished, &["ser1", "ser3"])?;
     check_remedy(&problem, SYNC)?;

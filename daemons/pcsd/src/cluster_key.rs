@@ -6,11 +6,11 @@ use std::io::{self, Read as _, Write as _};
 use std::net::Shutdown;
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use membership::heartbeat::{
-    StagedFile, StagedStep, change_file, discard_staged_keys, key_file, key_socket,
-    read_change_record,
+    StagedFile, StagedStep, change_file, key_file, key_socket, read_change_record,
+    remove_unused_keys, sync_keys,
 };
 use membership::key_change::{ChangeRecord, DaemonState, Key, Keys, Step};
 use model::Paths;
@@ -22,6 +22,9 @@ use crate::store;
 
 /// The time for the daemon's response. A daemon that is starting reads its log first.
 const DAEMON_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The time for which a step is repeated while starting daemons discard it.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the state of this host's keys and of its daemon, as JSON.
 pub(crate) fn state(paths: &Paths, _form: &Form) -> Result<String, RequestError> {
@@ -35,22 +38,23 @@ pub(crate) fn change(paths: &Paths, form: &Form) -> Result<String, RequestError>
 }
 
 fn take_step(paths: &Paths, step: &Step) -> Result<(), RequestError> {
-    let mut is_repeated = false;
+    let (conf, deadline) = (read_conf(paths)?, Instant::now() + RETRY_TIMEOUT);
+    // The daemon may still have a request of a pcsd that was killed.
+    remove_unused_keys(Some(&conf), paths);
     loop {
         let staged = StagedStep { step: step.clone(), file: stage(paths, step)? };
-        let Err(error) = commit(paths, &staged) else { return Ok(()) };
-        // A daemon that was starting has discarded the file.
+        let Err(error) = commit(paths, &staged) else { break };
+        // A starting daemon has discarded the file, or one has committed it without a response.
         let is_gone = staged.file.is_some_and(|file| !file.cancel());
-        if !is_gone || std::mem::replace(&mut is_repeated, true) {
+        if !is_gone || Instant::now() >= deadline {
             return Err(error);
         }
     }
+    sync_keys(Some(&conf), paths).map_err(RequestError::host)
 }
 
 /// Prepares the file that `step` changes. Returns `None` if the files already have the step.
 fn stage(paths: &Paths, step: &Step) -> Result<Option<StagedFile>, RequestError> {
-    // The daemon may still have a request of a pcsd that was killed.
-    discard_staged_keys(&read_conf(paths)?, paths);
     let (file, keys) = read(paths)?;
     let next = keys.after(step).map_err(|error| RequestError::Refused(error.to_string()))?;
     let (target, bytes) = if next.current != keys.current {
@@ -67,12 +71,31 @@ fn commit(paths: &Paths, staged: &StagedStep) -> Result<(), RequestError> {
     if ask_daemon(paths, Some(staged))?.is_none() {
         staged.file.iter().try_for_each(StagedFile::commit).map_err(RequestError::host)?;
     }
-    // An earlier request for the same step may have ended before this point.
-    for file in [read(paths)?.0, change_file(paths)] {
-        let directory = file.parent().unwrap_or(&file);
-        exec::files::sync_directory(directory).map_err(RequestError::host)?;
-    }
     Ok(())
+}
+
+/// Replaces the default key file, unless a daemon has read it or is about to.
+pub(crate) fn replace_unused(paths: &Paths, key: &[u8]) -> Result<(), RequestError> {
+    let file = StagedFile::write(&paths.corosync_authkey(), key, KEY_MODE);
+    let file = file.map_err(RequestError::host)?;
+    let mut sockets = [key_socket(paths), paths.node_socket()].into_iter();
+    let replaced = if sockets.any(|socket| UnixStream::connect(socket).is_ok()) {
+        // The daemon would keep the old key, and its peers would fence it after its next restart.
+        Err(RequestError::Refused(
+            "the key file cannot be replaced while the cluster runs; use 'pcs cluster authkey \
+             corosync' of this version, or stop the cluster first"
+                .to_owned(),
+        ))
+    } else {
+        file.commit().and_then(|()| sync_keys(None, paths)).map_err(RequestError::host)
+    };
+    file.cancel();
+    replaced
+}
+
+/// Removes the keys of an interrupted step.
+pub(crate) fn remove_leftovers(paths: &Paths) {
+    remove_unused_keys(read_conf(paths).ok().as_ref(), paths);
 }
 
 /// Ends the last change, after the key was replaced while the cluster was stopped. The new record
@@ -229,7 +252,10 @@ mod tests {
                     serde_json::to_writer(pcsd, &react(&paths, &request.file.unwrap())).unwrap();
                 }
             });
-            take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() })
+            let taken = take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() });
+            // Make a daemon fail that still expects a request.
+            drop(UnixStream::connect(key_socket(&paths)));
+            taken
         });
         let files = std::fs::read_dir(paths.corosync_authkey().parent().unwrap()).unwrap();
         assert_eq!(files.count(), 3, "a staged file is left");
@@ -241,13 +267,32 @@ mod tests {
         let takes: Reaction =
             |_, file| file.commit().map(|()| DaemonState::default()).map_err(|e| e.to_string());
         let starts: Reaction = |paths, file| {
-            discard_staged_keys(&read_conf(paths).unwrap(), paths);
+            membership::heartbeat::discard_staged_keys(&read_conf(paths).unwrap(), paths);
             Err(file.commit().unwrap_err().to_string())
         };
         assert_eq!(switch_with_daemon(&[|_, _| Err("no".to_owned())]), (false, 1));
         assert_eq!(switch_with_daemon(&[takes]), (true, 2));
-        assert_eq!(switch_with_daemon(&[starts, takes]), (true, 2));
-        assert_eq!(switch_with_daemon(&[starts, starts]), (false, 1));
+        assert_eq!(switch_with_daemon(&[starts, starts, takes]), (true, 2));
+    }
+
+    #[test]
+    fn a_step_cancels_earlier_ones_and_needs_no_directory_of_the_key() {
+        let (_root, paths) = host(|root| format!("keyfile: {}/missing/key", root.display()));
+        let earlier = StagedFile::write(&change_file(&paths), b"{}", KEY_MODE).unwrap();
+        take_step(&paths, &accept()).unwrap();
+        assert!(earlier.commit().is_err());
+        take_step(&paths, &Step::Switch { id: ID, hosts: BTreeSet::new() }).unwrap();
+        assert_eq!(read(&paths).unwrap().1.current, Key(vec![2; 128]));
+    }
+
+    #[test]
+    fn the_key_of_a_starting_daemon_is_not_replaced() {
+        let (_root, paths) = host(|_| String::new());
+        replace_unused(&paths, b"one").unwrap();
+        std::fs::create_dir_all(paths.run_dir()).unwrap();
+        let _daemon = std::os::unix::net::UnixListener::bind(key_socket(&paths)).unwrap();
+        assert!(replace_unused(&paths, b"two").is_err());
+        assert_eq!(std::fs::read(paths.corosync_authkey()).unwrap(), b"one");
     }
 
     #[test]

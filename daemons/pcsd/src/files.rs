@@ -107,25 +107,16 @@ pub(crate) fn put(paths: &Paths, request: &FileRequest) -> FileOutcome {
     let code = match &existing {
         Some(old) if *old == content && !ends_change => return done(FileCode::SameContent),
         Some(_) if !request.rewrite_existing => return done(FileCode::Conflict),
-        // The daemon would keep the old key, and its peers would fence it after its next restart.
-        Some(_)
-            if is_key && std::os::unix::net::UnixStream::connect(paths.node_socket()).is_ok() =>
-        {
-            let message = "the key file cannot be replaced while the cluster runs; use 'pcs \
-                           cluster authkey corosync' of this version, or stop the cluster first";
-            return FileOutcome { code: FileCode::Unexpected, message: message.to_owned() };
-        }
         Some(_) => FileCode::Rewritten,
         None => FileCode::Written,
     };
-    if let Err(error) = store::write(&path, &content, mode) {
+    if is_key && (existing.is_some() || ends_change) {
+        let replaced = crate::cluster_key::replace_unused(paths, &content);
+        if let Err(error) = replaced.and_then(|()| crate::cluster_key::supersede(paths)) {
+            return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
+        }
+    } else if let Err(error) = store::write(&path, &content, mode) {
         return failed(&error);
-    }
-    if is_key
-        && (existing.is_some() || ends_change)
-        && let Err(error) = crate::cluster_key::supersede(paths)
-    {
-        return FileOutcome { code: FileCode::Unexpected, message: error.to_string() };
     }
     done(code)
 }
@@ -170,6 +161,7 @@ pub(crate) fn has_cluster(paths: &Paths) -> bool {
 
 /// Removes everything that makes this host a member of a cluster.
 pub(crate) fn destroy(paths: &Paths) -> Result<(), StoreError> {
+    crate::cluster_key::remove_leftovers(paths);
     // Remove corosync.conf first. Without it the cluster cannot start, even if other files remain.
     for path in [
         paths.corosync_conf(),

@@ -71,14 +71,6 @@ pub fn key_socket(paths: &Paths) -> PathBuf {
     paths.run_dir().join("keys.sock")
 }
 
-/// Cancels the steps that pcsd has [staged](super::StagedFile), and that no daemon has taken.
-pub fn discard_staged_keys(conf: &Conf, paths: &Paths) {
-    if let Some(file) = key_file(conf, &paths.corosync_authkey()) {
-        super::staged::discard(&fs::canonicalize(&file).unwrap_or(file));
-    }
-    super::staged::discard(&change_file(paths));
-}
-
 /// Reads the record of the last key change. It is empty if the key has never changed.
 pub fn read_change_record(paths: &Paths) -> Result<ChangeRecord, KeyError> {
     let path = change_file(paths);

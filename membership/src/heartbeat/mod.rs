@@ -26,15 +26,17 @@ use model::{Incarnation, NodeId, NodeName, View};
 use nix::time::ClockId;
 
 pub use keys::{
-    KeyError, change_file, cluster_key, discard_staged_keys, is_other_than_default, key_file,
-    key_socket, read_change_record, read_keys,
+    KeyError, change_file, cluster_key, is_other_than_default, key_file, key_socket,
+    read_change_record, read_keys,
 };
 pub use realtime::{
     TOKEN_MS_CONSERVATIVE, TOKEN_MS_REAL_TIME, default_token_ms, is_virtual_machine,
 };
 pub use silence::Silence;
 pub use sockets::{Addresses, LinkError, resolve};
-pub use staged::{StagedFile, StagedStep, StagingError};
+pub use staged::{
+    StagedFile, StagedStep, StagingError, discard_staged_keys, remove_unused_keys, sync_keys,
+};
 
 use crate::core::log_claim::LogClaim;
 use crate::core::{Identity, PeerChange, Warning};

@@ -1,22 +1,32 @@
 //! Lets a key file and the keys of the running daemon change together.
 //!
-//! Neither may be ahead of the other, because a daemon that restarts takes its keys from the files.
+//! Neither may stay ahead of the other, because a daemon that restarts takes its keys from the files.
 //! With a step that the daemon would have refused, it could cut off a member. Without a step that
 //! the daemon has taken, it could lose the key with which it has joined.
 //!
 //! So pcsd only stages the new contents, and the daemon renames the file when it takes the step. If
-//! no daemon listens, pcsd renames the file. A starting daemon binds its socket, [discards](discard)
-//! all staged files, and then reads the keys, so it cannot miss such a step.
+//! no daemon listens, pcsd renames the file. A starting daemon binds its socket,
+//! [discards](discard_staged_keys) all staged files, and then reads the keys, so it cannot miss such
+//! a step.
 
+use std::fs;
+use std::io::{self, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
-use exec::files::{self, FileOptions};
+use corosync_conf::Conf;
+use exec::files::{Owner, make_directory};
+use model::Paths;
 use serde::{Deserialize, Serialize};
 
+use super::keys::{change_file, key_file};
 use crate::key_change::Step;
 
-const SUFFIX: &str = ".staged";
+const STAGED: &str = ".staged";
+
+/// The suffix of a file until it is on disk. A daemon that keeps restarting must not discard it
+/// during that time.
+const DRAFT: &str = ".draft";
 
 /// A step of a key change, as pcsd sends it to the node daemon.
 #[derive(Debug, Serialize, Deserialize)]
@@ -44,13 +54,22 @@ pub struct StagingError {
 impl StagedFile {
     /// Writes `bytes` beside `target`, with the permissions `mode`.
     pub fn write(target: &Path, bytes: &[u8], mode: u32) -> Result<Self, StagingError> {
-        let name = format!("{}{:016x}{SUFFIX}", prefix(target), fastrand::u64(..));
-        let file = Self { staged: target.with_file_name(name), target: target.to_owned() };
-        file.check(files::replace(&file.staged, bytes, FileOptions::with_mode(mode)))?;
-        Ok(file)
+        let name = format!("{}{:016x}", prefix(target), fastrand::u64(..));
+        let [draft, staged] = [DRAFT, STAGED].map(|end| target.with_file_name(name.clone() + end));
+        let write = || {
+            make_directory(directory(target), 0o755, Owner::Writer)?;
+            let mut file =
+                fs::File::options().write(true).create_new(true).mode(mode).open(&draft)?;
+            file.write_all(bytes)?;
+            file.sync_all()?;
+            fs::rename(&draft, &staged)
+        };
+        let written = write().inspect_err(|_| drop(fs::remove_file(&draft)));
+        let file = Self { staged, target: target.to_owned() };
+        file.check(written).map(|()| file)
     }
 
-    /// Replaces the target, without waiting for the disk. Fails if the file was discarded.
+    /// Replaces the target. Fails if the file was discarded. See [`sync_keys`] for the durability.
     pub fn commit(&self) -> Result<(), StagingError> {
         self.check(fs::rename(&self.staged, &self.target))
     }
@@ -65,14 +84,44 @@ impl StagedFile {
     }
 }
 
-/// Removes all files that are staged for `target`, so that no earlier request can change it.
-pub(super) fn discard(target: &Path) {
-    let prefix = prefix(target);
-    // A file that cannot be removed cannot be renamed either.
-    for entry in fs::read_dir(target.parent().unwrap_or(target)).into_iter().flatten().flatten() {
-        let name = entry.file_name();
-        if name.to_str().is_some_and(|name| name.starts_with(&prefix) && name.ends_with(SUFFIX)) {
-            let _gone = fs::remove_file(entry.path());
+/// Cancels the steps that pcsd has staged, and that no daemon has taken.
+pub fn discard_staged_keys(conf: &Conf, paths: &Paths) {
+    remove(Some(conf), paths, &[STAGED]);
+}
+
+/// Removes all that a killed pcsd has left beside the key files. Only pcsd may call this.
+pub fn remove_unused_keys(conf: Option<&Conf>, paths: &Paths) {
+    remove(conf, paths, &[STAGED, DRAFT]);
+}
+
+/// Waits until all committed files would survive a power loss.
+pub fn sync_keys(conf: Option<&Conf>, paths: &Paths) -> Result<(), StagingError> {
+    for path in targets(conf, paths).into_iter().filter(|path| path.exists()) {
+        let synced = exec::files::sync_directory(directory(&path));
+        synced.map_err(|source| StagingError { path, source })?;
+    }
+    Ok(())
+}
+
+/// Returns the files that hold keys.
+fn targets(conf: Option<&Conf>, paths: &Paths) -> Vec<PathBuf> {
+    let default = paths.corosync_authkey();
+    let named = conf.and_then(|conf| key_file(conf, &default)).unwrap_or_else(|| default.clone());
+    let mut all = vec![change_file(paths), default, fs::canonicalize(&named).unwrap_or(named)];
+    all.dedup();
+    all
+}
+
+fn remove(conf: Option<&Conf>, paths: &Paths, suffixes: &[&str]) {
+    for target in targets(conf, paths) {
+        let is_meant = |name: &str| {
+            name.starts_with(&prefix(&target)) && suffixes.iter().any(|end| name.ends_with(end))
+        };
+        for entry in fs::read_dir(directory(&target)).into_iter().flatten().flatten() {
+            if entry.file_name().to_str().is_some_and(is_meant) {
+                // A file that cannot be removed cannot be renamed either.
+                let _gone = fs::remove_file(entry.path());
+            }
         }
     }
 }
@@ -81,21 +130,27 @@ fn prefix(target: &Path) -> String {
     format!(".{}.", target.file_name().unwrap_or_default().to_string_lossy())
 }
 
+fn directory(target: &Path) -> &Path {
+    target.parent().unwrap_or(target)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_file_changes_only_by_a_commit_before_the_discard() {
+    fn a_file_changes_only_by_a_commit_before_its_removal() {
         let root = tempfile::tempdir().unwrap();
-        let target = root.path().join("authkey");
+        let paths = Paths::under(Some(root.path().into()));
+        let target = paths.corosync_authkey();
         let [first, second] =
             [b"one", b"two"].map(|key| StagedFile::write(&target, key, 0o400).unwrap());
         assert!(!target.exists());
         first.commit().unwrap();
-        discard(&target);
+        fs::write(target.with_file_name(".authkey.change.1.draft"), "key").unwrap();
+        remove_unused_keys(None, &paths);
         assert!(second.commit().is_err() && !second.cancel());
         assert_eq!(fs::read(&target).unwrap(), b"one");
-        assert_eq!(fs::read_dir(root.path()).unwrap().count(), 1);
+        assert_eq!(fs::read_dir(directory(&target)).unwrap().count(), 1);
     }
 }

@@ -49,15 +49,19 @@ impl World {
         if self.keys.next_command_at <= self.now {
             self.type_key_command();
         }
-        for request in std::mem::take(&mut self.keys.requests) {
-            let is_due = request.due <= self.now;
-            match if is_due { self.handle_key_request(&request) } else { Handled::Later } {
+        for mut request in std::mem::take(&mut self.keys.requests) {
+            // A host handles one request at a time.
+            let mut others = self.keys.requests.iter();
+            let is_busy = others.any(|other| other.is_written && other.to == request.to);
+            let is_due = request.due <= self.now && !is_busy;
+            match if is_due { self.handle_key_request(&mut request) } else { Handled::Later } {
                 Handled::Later => self.keys.requests.push(request),
                 Handled::Confirmed => self.confirm_key_step(&request),
                 Handled::Failed(why) => self.abandon_key_command(request.command, &why),
             }
             self.record_check(keys::check(self));
         }
+        self.keys.requests.sort_by_key(|request| !request.is_written);
     }
 
     fn type_key_command(&mut self) {
@@ -123,7 +127,8 @@ impl World {
             let longest = self.keys.random.weighted(&[(8, 100), (1, 2_000)]);
             let due = self.now + phase.map_or(0, Phase::delay_ms) + self.keys.random.below(longest);
             let (to, step, hosts) = ((node, self.host(node).boots), step.clone(), hosts.clone());
-            self.keys.requests.push(KeyRequest { command: number, to, step, hosts, due });
+            let request = KeyRequest { command: number, to, step, hosts, due, is_written: false };
+            self.keys.requests.push(request);
         }
     }
 
@@ -131,35 +136,41 @@ impl World {
         self.hosts.get(&node).is_some_and(|host| host.is_in_boot(boots))
     }
 
-    /// Takes a step as a host does: a running daemon checks it, and changes together with the files.
-    fn handle_key_request(&mut self, request: &KeyRequest) -> Handled {
+    /// Takes a step as a host does: a running daemon checks it, renames the file, and then takes it.
+    fn handle_key_request(&mut self, request: &mut KeyRequest) -> Handled {
         let node = request.to.0;
-        if !self.is_in_same_boot(request.to) || self.loses_pcsd() {
+        if !self.is_in_same_boot(request.to) || (!request.is_written && self.loses_pcsd()) {
             return Handled::Failed(format!("the pcsd of n{node} has ended"));
         }
         if self.is_main_loop_paused(node) {
             return Handled::Later;
         }
-        let keys = match self.keys.files[&node].after(&request.step) {
-            Ok(keys) => keys,
-            Err(error) => return Handled::Failed(format!("n{node}: {error}")),
-        };
-        let daemon = self.key_daemon_state(node);
-        if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
-            return Handled::Failed(format!("n{node}: n{other} may be running"));
+        if !request.is_written {
+            let keys = match self.keys.files[&node].after(&request.step) {
+                Ok(keys) => keys,
+                Err(error) => return Handled::Failed(format!("n{node}: {error}")),
+            };
+            let daemon = self.key_daemon_state(node);
+            if let Some(other) = daemon.and_then(|daemon| request.step.would_cut_off(&daemon)) {
+                return Handled::Failed(format!("n{node}: n{other} may be running"));
+            }
+            self.note(|| format!("n{node} writes {:?}", request.step));
+            self.keys.files.insert(node, keys);
+            request.is_written = true;
+            self.follow_included_hosts(request);
+            self.follow_key_step_with_fault(node);
+            if self.keys.random.permille(200) {
+                return Handled::Later;
+            }
         }
-        self.note(|| format!("n{node} takes {:?}", request.step));
-        self.keys.files.insert(node, keys);
         if !self.forgets_new_key(&request.step) {
             self.keys.load(node);
         }
-        self.follow_included_hosts(request);
         for (from, to) in self.connections_of(node) {
             if !self.keys.may_connect(from, to) {
                 self.break_wire(from, to);
             }
         }
-        self.follow_key_step_with_fault(node);
         if self.loses_pcsd() {
             return Handled::Failed(format!("the pcsd of n{node} has ended after the step"));
         }

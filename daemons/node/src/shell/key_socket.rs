@@ -1,7 +1,8 @@
 //! Holds the cluster keys of the running daemon, and takes the steps of a key change from pcsd.
 //!
-//! The daemon puts the [`StagedFile`] of a step in place when it takes the step, so it always has the
-//! keys that it would read after a restart.
+//! The event loop checks a step, another thread puts its [`StagedFile`] in place, and the event loop
+//! takes the step. So the daemon has the keys that it would read after a restart, and a disk that
+//! stalls does not block the loop.
 //!
 //! A request is an `Option<StagedStep>` as JSON, and the response is a `Result<DaemonState, String>`.
 //! A request without a step only asks for the state.
@@ -12,7 +13,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use corosync_conf::Conf;
-use membership::heartbeat::{StagedFile, StagedStep, StagingError};
+use membership::heartbeat::{StagedFile, StagedStep};
 use membership::key_change::{DaemonState, Keys, Step, StepError};
 use membership::seal::{Cipher, KeyTooShort, Keyring};
 use model::NodeId;
@@ -32,11 +33,23 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The pause after a connection could not be accepted.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
-/// A request from pcsd.
+type Response = Result<DaemonState, String>;
+
+/// A request to the event loop.
 #[derive(Debug)]
 pub(super) struct KeyRequest {
-    pub(super) step: Option<StagedStep>,
-    pub(super) reply: oneshot::Sender<Result<DaemonState, String>>,
+    pub(super) action: KeyAction,
+    pub(super) reply: oneshot::Sender<Response>,
+}
+
+#[derive(Debug)]
+pub(super) enum KeyAction {
+    /// Only returns the state.
+    Report,
+    /// Decides on a step, and changes nothing.
+    Check(Step),
+    /// Takes a checked step, which the files now have.
+    Take(Step),
 }
 
 /// The reason why keys cannot be put to use.
@@ -48,8 +61,6 @@ pub(super) enum KeyUseError {
     TooShort(#[from] KeyTooShort),
     #[error(transparent)]
     Trust(#[from] TrustError),
-    #[error(transparent)]
-    File(#[from] StagingError),
     #[error("{0} was left out, but may be running")]
     WouldCutOff(String),
 }
@@ -90,20 +101,28 @@ impl ClusterKeys {
         self.requests.recv().await
     }
 
-    /// Takes a step. Returns the new credentials, or `None` if the present ones still apply.
-    pub(super) fn take(
+    /// Performs an action. Returns the new credentials, or `None` if the present ones still apply.
+    pub(super) fn perform(
         &mut self,
-        StagedStep { step, file }: &StagedStep,
+        action: &KeyAction,
         state: &DaemonState,
         name_of: impl Fn(NodeId) -> String,
     ) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
-        let next = self.keys.after(step)?;
-        if let Some(node) = step.would_cut_off(state) {
-            return Err(KeyUseError::WouldCutOff(name_of(node)));
+        match action {
+            KeyAction::Report => Ok(None),
+            KeyAction::Check(step) => {
+                self.derive(&self.keys.after(step)?)?;
+                let cut_off = step.would_cut_off(state).map(name_of);
+                cut_off.map_or(Ok(None), |name| Err(KeyUseError::WouldCutOff(name)))
+            }
+            KeyAction::Take(step) => self.take(step),
         }
+    }
+
+    fn take(&mut self, step: &Step) -> Result<Option<(Keyring, Trust)>, KeyUseError> {
+        let next = self.keys.after(step)?;
         let is_same = next.acts_like(&self.keys);
         let credentials = if is_same { None } else { Some(self.derive(&next)?) };
-        file.iter().try_for_each(StagedFile::commit)?;
         self.keys = next;
         if !is_same {
             let change = match step {
@@ -144,10 +163,30 @@ async fn serve(mut client: UnixStream, daemon: &mpsc::Sender<KeyRequest>) -> io:
     }
     let (mut request, mut limited) = (Vec::new(), (&mut client).take(REQUEST_MAX));
     tokio::time::timeout(CLIENT_TIMEOUT, limited.read_to_end(&mut request)).await??;
-    let (step, (reply, response)) = (serde_json::from_slice(&request)?, oneshot::channel());
-    daemon.send(KeyRequest { step, reply }).await.map_err(io::Error::other)?;
-    let response = serde_json::to_vec(&response.await.map_err(io::Error::other)?)?;
-    tokio::time::timeout(CLIENT_TIMEOUT, client.write_all(&response)).await?
+    let response = match serde_json::from_slice(&request)? {
+        Some(step) => take_step(step, daemon).await,
+        None => ask(KeyAction::Report, daemon).await,
+    };
+    tokio::time::timeout(CLIENT_TIMEOUT, client.write_all(&serde_json::to_vec(&response)?)).await?
+}
+
+async fn take_step(staged: StagedStep, daemon: &mpsc::Sender<KeyRequest>) -> Response {
+    let StagedStep { step, file } = staged;
+    ask(KeyAction::Check(step.clone()), daemon).await?;
+    let commit = tokio::task::spawn_blocking(move || file.iter().try_for_each(StagedFile::commit));
+    if let Err(error) = commit.await.map_err(|error| error.to_string())? {
+        let error = model::with_causes(&error);
+        tracing::warn!(target: exec::log::MEMBERSHIP, "cannot change the cluster key: {error}");
+        return Err(error);
+    }
+    ask(KeyAction::Take(step), daemon).await
+}
+
+async fn ask(action: KeyAction, daemon: &mpsc::Sender<KeyRequest>) -> Response {
+    let (reply, response) = oneshot::channel();
+    // If the event loop has ended, this drops `reply`.
+    drop(daemon.send(KeyRequest { action, reply }).await);
+    response.await.unwrap_or_else(|_| Err("the node daemon is stopping".to_owned()))
 }
 
 #[cfg(test)]
@@ -168,39 +207,46 @@ mod tests {
         Step::Accept { id: ID, key: Key(vec![2; 128]), left_out: [NodeId(3)].into() }
     }
 
-    fn take(held: &mut ClusterKeys, step: &StagedStep, may_run: &[u32]) -> Result<bool, String> {
+    /// Sends a step to `held`, whose daemon hears the nodes `may_run`.
+    async fn send(held: &mut ClusterKeys, step: StagedStep, may_run: &[u32]) -> Result<(), String> {
         let may_run = may_run.iter().copied().map(NodeId).collect();
         let state = DaemonState { may_run, ..DaemonState::default() };
-        let taken = held.take(step, &state, |node| format!("n{node}"));
-        taken.map(|credentials| credentials.is_some()).map_err(|error| error.to_string())
+        let (daemon, mut requests) = mpsc::channel::<KeyRequest>(1);
+        let event_loop = async {
+            while let Some(KeyRequest { action, reply }) = requests.recv().await {
+                let done = held.perform(&action, &state, |node| format!("n{node}"));
+                reply.send(done.map(|_| state.clone()).map_err(|error| error.to_string())).unwrap();
+            }
+        };
+        tokio::join!(async move { take_step(step, &daemon).await }, event_loop).0.map(drop)
     }
 
-    #[test]
-    fn a_step_that_would_cut_off_a_running_node_is_refused_and_changes_nothing() {
+    #[tokio::test]
+    async fn a_step_that_would_cut_off_a_running_node_is_refused_and_changes_nothing() {
         let (mut held, root) = (held(), tempfile::tempdir().unwrap());
         let refusal = Err("n3 was left out, but may be running".to_owned());
         let switch = Step::Switch { id: ID, hosts: [NodeId(1)].into() };
         for (step, name) in [(accept(), "record"), (switch, "key")] {
-            let target = root.path().join(name);
-            let file = Some(StagedFile::write(&target, b"new", 0o400).unwrap());
-            let step = StagedStep { step, file };
-            assert_eq!(
-                (take(&mut held, &step, &[1, 3]), target.exists()),
-                (refusal.clone(), false)
-            );
-            assert_eq!((take(&mut held, &step, &[1]), target.exists()), (Ok(true), true));
-            let repetition = StagedStep { file: None, ..step };
-            assert_eq!(take(&mut held, &repetition, &[1]), Ok(false));
-            assert_eq!(take(&mut held, &repetition, &[1, 3]), refusal);
+            let (target, before) = (root.path().join(name), held.keys.clone());
+            let staged = |has_file: bool| {
+                let file = has_file.then(|| StagedFile::write(&target, b"new", 0o400).unwrap());
+                StagedStep { step: step.clone(), file }
+            };
+            assert_eq!(send(&mut held, staged(true), &[1, 3]).await, refusal);
+            assert!(!target.exists() && held.keys == before);
+            assert_eq!(send(&mut held, staged(true), &[1]).await, Ok(()));
+            assert!(target.exists() && held.keys != before);
+            assert_eq!(send(&mut held, staged(false), &[1]).await, Ok(()));
+            assert_eq!(send(&mut held, staged(false), &[1, 3]).await, refusal);
         }
     }
 
-    #[test]
-    fn a_step_is_not_taken_if_its_file_cannot_be_replaced() {
+    #[tokio::test]
+    async fn a_step_is_not_taken_if_its_file_cannot_be_replaced() {
         let (mut held, root) = (held(), tempfile::tempdir().unwrap());
         let file = StagedFile::write(&root.path().join("record"), b"new", 0o400).unwrap();
         assert!(file.cancel());
-        let error = take(&mut held, &StagedStep { step: accept(), file: Some(file) }, &[1]);
-        assert!(error.unwrap_err().starts_with("cannot write") && !held.keys.is_changing());
+        let sent = send(&mut held, StagedStep { step: accept(), file: Some(file) }, &[1]).await;
+        assert!(sent.unwrap_err().starts_with("cannot write") && !held.keys.is_changing());
     }
 }

@@ -172,13 +172,13 @@ impl Network {
         self.pcsd_probes.report(node)
     }
 
-    /// Takes a step of a key change. The response is sent once the heartbeats have the new keys.
+    /// Checks or takes a step of a key change. The response is sent once the heartbeats have the new keys.
     pub(super) fn handle_key_request(&mut self, request: KeyRequest, core: &NodeCore) {
         let state = core.key_change_state(&self.heartbeats.snapshot());
         // pcsd may have given up.
         let respond = move |response| drop(request.reply.send(response));
         let name_of = |node| core.name_of(node);
-        match request.step.map_or(Ok(None), |step| self.keys.take(&step, &state, name_of)) {
+        match self.keys.perform(&request.action, &state, name_of) {
             Ok(Some((keyring, trust))) => {
                 self.peers.set_trust(trust);
                 self.heartbeats.set_keys(keyring, move || respond(Ok(state)));

@@ -46,6 +46,8 @@ pub(crate) struct KeyRequest {
     /// The hosts that take part in the change.
     pub(crate) hosts: BTreeSet<NodeId>,
     pub(crate) due: u64,
+    /// `true` if the files have the step, and the daemon has yet to take it.
+    pub(crate) is_written: bool,
 }
 
 /// The state of key changes. It has no keys in a seed without them.
