@@ -447,7 +447,8 @@ impl Remote {
                 || blocking(move || crate::stored_log::is_in_use(&paths)).await?;
             let paths = self.paths.clone();
             let read = blocking(move || crate::stored_log::state(&paths));
-            let unread = Ok(pcs::cluster::protocol::StoredLog::InUse { last_promotion: 0 });
+            let unread =
+                Ok(pcs::cluster::protocol::StoredLog::InUse { last_promotion: 0, is_read: false });
             status.log = Some(match is_in_use {
                 true => tokio::time::timeout(crate::stored_log::READ_TIMEOUT, read)
                     .await

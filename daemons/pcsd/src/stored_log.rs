@@ -22,7 +22,9 @@ pub(crate) fn state(paths: &Paths) -> StoredLog {
     let is_in_use = is_in_use(paths);
     let log = LogStore::peek(&paths.cib_dir());
     match log.map(|log| log.as_ref().map_or(0, membership::raft::last_promotion)) {
-        read if is_in_use => StoredLog::InUse { last_promotion: read.unwrap_or(0) },
+        read if is_in_use => {
+            StoredLog::InUse { is_read: read.is_ok(), last_promotion: read.unwrap_or(0) }
+        }
         Ok(last_promotion) => StoredLog::Idle { last_promotion },
         Err(error) => {
             tracing::debug!("cannot read the log: {error}");
@@ -81,6 +83,6 @@ mod tests {
         assert_eq!(state(&paths), StoredLog::Unknown);
         std::fs::create_dir_all(paths.lrmd_socket().parent().unwrap()).unwrap();
         let _executor = std::os::unix::net::UnixListener::bind(paths.lrmd_socket()).unwrap();
-        assert_eq!(state(&paths), StoredLog::InUse { last_promotion: 0 });
+        assert_eq!(state(&paths), StoredLog::InUse { last_promotion: 0, is_read: false });
     }
 }

@@ -7,7 +7,9 @@ use membership::core::{Event, Group, Identity};
 use model::journal::JournalEvent;
 use model::remote::ToRemote;
 use model::{ExecutorCommand, Incarnation, Monotonic, NodeId};
-use node::core::host_facts::{FACTS_INTERVAL_MS, HostFacts, Links, NeededVoters};
+use node::core::host_facts::{
+    FACTS_INTERVAL_MS, HostFacts, Links, NeededVoters, nodes_with_other_key,
+};
 use node::core::message::{PeerMessage, RemoteMessage};
 use node::core::sbd_report::SbdReporter;
 use node::core::store::FEATURE_LEVEL;
@@ -237,8 +239,10 @@ impl World {
         let at = Monotonic(now - daemon.began);
         let has_feature_level = daemon.core.store().feature_level() >= FEATURE_LEVEL;
         let group = daemon.group.status(at);
+        let warnings = daemon.group.warnings(at);
         let facts = HostFacts {
-            membership_warnings: daemon.group.warnings(at),
+            other_keys: nodes_with_other_key(&group, &warnings),
+            membership_warnings: warnings,
             links: Links::of(&group),
             needed_voters: NeededVoters::of(&group),
             ..HostFacts::default()

@@ -157,9 +157,13 @@ impl World {
     pub(crate) fn ask_doubted_nodes(&mut self, node: NodeId, life: u64) -> Vec<NodeId> {
         let mut concluded = Vec::new();
         let Some(daemon) = self.daemon_of(node, life) else { return concluded };
-        for other in daemon.core.questioned_nodes() {
+        let (core, doubted) = (&daemon.core, daemon.core.questioned_nodes());
+        let nodes = core.settings().nodelist.keys();
+        let asked = nodes.map(|other| (*other, doubted.contains(other), core.is_rival(*other)));
+        for (other, is_doubted, is_rival) in asked.collect::<Vec<_>>() {
             let promotion = |id| self.hosts.get(&id)?.disk.read().as_ref().map(last_promotion);
-            if !self.reaches_pcsd(node, other) {
+            let matters = is_doubted || (is_rival && self.reports_service(other));
+            if !matters || !self.reaches_pcsd(node, other) {
                 continue;
             }
             if let Some(promotion) =
@@ -173,6 +177,8 @@ impl World {
                 let left_running = self.host(other).active.iter().cloned().collect();
                 self.input(node, life, Input::NeverContinued { node: other, left_running });
                 concluded.push(other);
+            } else if is_rival && !self.reports_service(other) {
+                self.input(node, life, Input::NotServing(other));
             }
         }
         concluded

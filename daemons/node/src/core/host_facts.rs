@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use corosync_conf::Conf;
-use membership::core::Warning;
+use membership::core::{Unreadable, Warning};
 use model::NodeId;
 use model::group::{ContactState, GroupStatus, LinkId};
 use model::quorum_device::DeviceStatus;
@@ -18,6 +18,8 @@ pub const FACTS_INTERVAL_MS: u64 = 1_000;
 pub struct HostFacts {
     /// The current warnings of the membership layer.
     pub membership_warnings: Vec<Warning>,
+    /// The result of [`nodes_with_other_key`].
+    pub other_keys: BTreeSet<NodeId>,
     pub links: Links,
     pub needed_voters: NeededVoters,
     /// The connection to the quorum device, if there is one.
@@ -36,6 +38,17 @@ impl HostFacts {
         };
         self.membership_warnings.iter().filter_map(sender).collect()
     }
+}
+
+/// Returns the absent nodes whose heartbeats arrive, but are refused for their key.
+pub fn nodes_with_other_key(status: &GroupStatus, warnings: &[Warning]) -> BTreeSet<NodeId> {
+    let has_other_key = |name: &String| {
+        warnings.iter().any(|warning| {
+            matches!(warning, Warning::Unreadable { node, why: Unreadable::WrongKey, .. } if node == name)
+        })
+    };
+    let absent = status.nodes.iter().filter(|node| !node.member);
+    absent.filter(|node| has_other_key(&node.name)).map(|node| node.id).collect()
 }
 
 /// The members whose loss would end quorum because of unequal `quorum_votes`. With equal votes it

@@ -143,6 +143,9 @@ pub enum Input {
     /// The pcsd of an absent node reports that its partition has quorum and a DC. The report expires
     /// unless it is repeated.
     InService(NodeId),
+    /// The pcsd of an absent node reports that the cluster runs there, but is not in service and has
+    /// no later promotion.
+    NotServing(NodeId),
     /// This node was paused, or its peers dropped it from the membership. For `ms` milliseconds, it
     /// must neither fence them nor continue without them.
     Listen { ms: u64 },

@@ -207,6 +207,7 @@ impl NodeCore {
             }
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::InService(node) => self.note_in_service(now, node),
+            Input::NotServing(node) => self.sightings.inquiry.note_report(node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::PeerLeft(node) => self.handle_peer_left(now, node),
             Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),
@@ -230,6 +231,7 @@ impl NodeCore {
             Input::Incident(incident) => self.handle_incident(now, incident, out),
             Input::HostFacts(facts) => {
                 self.sightings.set_unlisted_senders(facts.unlisted_senders());
+                self.sightings.inquiry.set_other_keys(facts.other_keys.clone());
                 self.report_links_to_lockspaces(now, &facts, out);
                 self.update_problems(now, &facts);
             }

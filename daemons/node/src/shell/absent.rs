@@ -24,7 +24,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 const FIRST_CHECK: Duration = Duration::from_secs(3);
 
 /// A node that is not a member.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct AbsentNode {
     pub(super) name: String,
     /// The addresses of the node's heartbeats.
@@ -33,6 +33,18 @@ pub(super) struct AbsentNode {
     pub(super) is_doubted: bool,
     /// `true` if this node fences nobody while the cluster is in service there.
     pub(super) has_precedence: bool,
+    /// `true` if the node runs with another key, and may be in service beside this partition.
+    pub(super) is_rival: bool,
+}
+
+impl AbsentNode {
+    fn is_asked_for_log(&self) -> bool {
+        self.is_doubted || self.is_rival
+    }
+
+    fn is_asked_for_service(&self) -> bool {
+        self.has_precedence || self.is_rival
+    }
 }
 
 /// The result of one check.
@@ -44,28 +56,30 @@ pub(super) struct PcsdReport {
     /// The state of the log, if that was asked.
     log: Option<StoredLog>,
     left_running: Vec<ResourceId>,
-    in_service: bool,
+    /// `None` if that was not asked.
+    in_service: Option<bool>,
 }
 
 impl PcsdReport {
-    fn of(status: &HostStatus, has_asked_log: bool, own: &ClusterIdentity) -> Self {
+    fn of(status: &HostStatus, asked: &AbsentNode, own: &ClusterIdentity) -> Self {
         if status.cluster.as_ref().is_some_and(|cluster| !cluster.matches(own)) {
             // The host has been reused, so its log says nothing about this cluster.
             return Self { is_reachable: true, ..Self::default() };
         }
         let is_running = status.node.corosync || status.node.pacemaker;
         // An older version reports no promotions, so it is enough that it does not run.
-        let log =
-            has_asked_log.then(|| status.log.unwrap_or(StoredLog::Idle { last_promotion: 0 }));
+        let log = asked
+            .is_asked_for_log()
+            .then(|| status.log.unwrap_or(StoredLog::Idle { last_promotion: 0 }));
         let left_running = status.left_running.iter().map(|id| id.as_str().into()).collect();
-        let in_service = status.in_service;
+        let in_service = asked.is_asked_for_service().then_some(status.in_service);
         Self { is_reachable: true, runs_cluster: Some(is_running), log, left_running, in_service }
     }
 
     /// Returns the input for the state machine if this report says whether `node` has continued alone.
     fn conclusion(&self, node: NodeId, own_promotion: u64) -> Option<Input> {
         match self.log? {
-            StoredLog::Idle { last_promotion } | StoredLog::InUse { last_promotion }
+            StoredLog::Idle { last_promotion } | StoredLog::InUse { last_promotion, .. }
                 if last_promotion > own_promotion =>
             {
                 Some(Input::PromotedElsewhere { by: node, promotion: last_promotion })
@@ -73,8 +87,19 @@ impl PcsdReport {
             StoredLog::Idle { .. } if self.runs_cluster == Some(false) => {
                 Some(Input::NeverContinued { node, left_running: self.left_running.clone() })
             }
+            StoredLog::InUse { is_read: true, .. } if self.in_service == Some(false) => {
+                Some(Input::NotServing(node))
+            }
             StoredLog::Idle { .. } | StoredLog::InUse { .. } | StoredLog::Unknown => None,
         }
+    }
+
+    /// Returns the input for the state machine. A node that is not doubted matters only if it serves.
+    fn input(&self, id: NodeId, node: &AbsentNode, own_promotion: u64) -> Option<Input> {
+        let in_service = self.in_service == Some(true);
+        let matters = node.is_doubted || (node.is_rival && in_service);
+        let conclusion = self.conclusion(id, own_promotion).filter(|_| matters);
+        conclusion.or(in_service.then_some(Input::InService(id)))
     }
 }
 
@@ -125,8 +150,7 @@ impl PcsdProbes {
         for (id, node) in absent {
             let probe = self.probes.entry(id).or_default();
             if let Some(Ok(report)) = probe.running.try_join_next() {
-                let conclusion = report.conclusion(id, own_promotion).filter(|_| node.is_doubted);
-                inputs.extend(conclusion.or(report.in_service.then_some(Input::InService(id))));
+                inputs.extend(report.input(id, &node, own_promotion));
                 probe.report = Some(report);
             }
             if node.is_doubted && !probe.asks_for_log {
@@ -152,19 +176,19 @@ async fn check(known_hosts: PathBuf, cluster: ClusterIdentity, node: AbsentNode)
         Some(host) => host.dest_list.clone(),
         None => node
             .addresses
-            .into_iter()
-            .map(|addr| Destination { addr, port: DEFAULT_PORT })
+            .iter()
+            .map(|addr| Destination { addr: addr.clone(), port: DEFAULT_PORT })
             .collect(),
     };
     let is_reachable = reachable(destinations).await;
     let unanswered = PcsdReport { is_reachable, ..PcsdReport::default() };
     let Some(host) = host.filter(|_| is_reachable) else { return unanswered };
-    let peer = RemoteHost { name: node.name, host };
-    let mut fields = Vec::from_iter(node.is_doubted.then(|| ("log", "1".to_owned())));
-    fields.extend(node.has_precedence.then(|| ("in_service", "1".to_owned())));
+    let peer = RemoteHost { name: node.name.clone(), host };
+    let mut fields = Vec::from_iter(node.is_asked_for_log().then(|| ("log", "1".to_owned())));
+    fields.extend(node.is_asked_for_service().then(|| ("in_service", "1".to_owned())));
     let response = send_request(&peer, Request::Status, &fields, REQUEST_TIMEOUT).await;
     let status = response.ok().and_then(|response| serde_json::from_str(&response.body).ok());
-    status.map_or(unanswered, |status| PcsdReport::of(&status, node.is_doubted, &cluster))
+    status.map_or(unanswered, |status| PcsdReport::of(&status, &node, &cluster))
 }
 
 /// Returns `true` if a TCP connection to any of the destinations succeeds.
@@ -191,7 +215,36 @@ mod tests {
         let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
             "node": {"corosync": is_running, "pacemaker": false}, "log": log});
         let (status, own) = (serde_json::from_value(status).unwrap(), ClusterIdentity::default());
-        PcsdReport::of(&status, has_asked, &own).conclusion(NodeId(2), 7)
+        PcsdReport::of(&status, &doubted(has_asked), &own).conclusion(NodeId(2), 7)
+    }
+
+    fn doubted(is_doubted: bool) -> AbsentNode {
+        AbsentNode { is_doubted, ..AbsentNode::default() }
+    }
+
+    fn in_use(last_promotion: u64) -> StoredLog {
+        StoredLog::InUse { last_promotion, is_read: true }
+    }
+
+    #[test]
+    fn a_rival_is_cleared_only_by_a_read_log_and_stops_serving_nodes_only_if_it_serves() {
+        let unread = StoredLog::InUse { last_promotion: 0, is_read: false };
+        for (is_doubted, log, in_service, expected) in [
+            (true, in_use(7), false, "Some(NotServing"),
+            (true, in_use(7), true, "Some(InService"),
+            (true, unread, false, "None"),
+            (true, in_use(8), false, "Some(PromotedElsewhere"),
+            (false, in_use(8), false, "None"),
+            (false, in_use(8), true, "Some(PromotedElsewhere"),
+        ] {
+            let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
+                "node": {"corosync": true, "pacemaker": true}, "log": log, "in_service": in_service});
+            let node = AbsentNode { is_rival: true, ..doubted(is_doubted) };
+            let (status, own) =
+                (serde_json::from_value(status).unwrap(), ClusterIdentity::default());
+            let input = PcsdReport::of(&status, &node, &own).input(NodeId(2), &node, 7);
+            assert!(format!("{input:?}").starts_with(expected), "{is_doubted} {log:?}: {input:?}");
+        }
     }
 
     #[test]
@@ -209,8 +262,9 @@ mod tests {
             let status = serde_json::json!({"services": {}, "cluster_configuration_exists": true,
                 "node": {"corosync": true, "pacemaker": true},
                 "cluster": {"name": name, "uuid": uuid, "nodes": ["b", peer]},
-                "log": StoredLog::InUse { last_promotion: 8 }});
-            let report = PcsdReport::of(&serde_json::from_value(status).unwrap(), true, &own);
+                "log": in_use(8)});
+            let report =
+                PcsdReport::of(&serde_json::from_value(status).unwrap(), &doubted(true), &own);
             assert_eq!(report.conclusion(NodeId(2), 7).is_some(), counts, "{name} {uuid:?}");
         }
     }
@@ -223,17 +277,15 @@ mod tests {
                 conclusion(true, log, true).is_none() && conclusion(false, log, false).is_none()
             );
         }
-        for log in [StoredLog::InUse { last_promotion: 7 }, StoredLog::Unknown] {
+        for log in [in_use(7), StoredLog::Unknown] {
             assert!(conclusion(false, Some(log), true).is_none(), "{log:?}");
         }
     }
 
     #[test]
     fn a_later_promotion_counts_whether_or_not_the_cluster_runs_there() {
-        for (is_running, log) in [
-            (false, StoredLog::Idle { last_promotion: 8 }),
-            (true, StoredLog::InUse { last_promotion: 8 }),
-        ] {
+        for (is_running, log) in [(false, StoredLog::Idle { last_promotion: 8 }), (true, in_use(8))]
+        {
             let input = conclusion(is_running, Some(log), true);
             assert!(matches!(input, Some(Input::PromotedElsewhere { promotion: 8, .. })));
         }
@@ -249,9 +301,7 @@ mod tests {
         };
         let hanging = probes.probes.entry(NodeId(2)).or_default().running.spawn(pending());
         let poll = |probes: &mut PcsdProbes, is_doubted| {
-            let (name, addresses) = ("n2".to_owned(), Vec::new());
-            let node = AbsentNode { name, addresses, is_doubted, has_precedence: false };
-            probes.poll(FIRST_CHECK, [(NodeId(2), node)].into(), 0);
+            probes.poll(FIRST_CHECK, [(NodeId(2), doubted(is_doubted))].into(), 0);
         };
         poll(&mut probes, false);
         tokio::task::yield_now().await;

@@ -10,7 +10,7 @@ use model::quorum_device::DeviceQuestion;
 use model::{NodeId, Paths, View};
 use tokio::sync::mpsc;
 
-use crate::core::host_facts::{ConfSummary, HostFacts, Links, NeededVoters};
+use crate::core::host_facts::{ConfSummary, HostFacts, Links, NeededVoters, nodes_with_other_key};
 use crate::core::sbd_report::shortest_watchdog_ms;
 use crate::core::{Input, NodeCore};
 
@@ -160,8 +160,9 @@ impl Network {
             let addresses = self.heartbeats.addresses(*node);
             let addresses = addresses.iter().map(|address| address.ip().to_string()).collect();
             let is_doubted = doubted.contains(node);
-            let has_precedence = core.has_precedence(*node);
-            (*node, AbsentNode { name: name.to_string(), addresses, is_doubted, has_precedence })
+            let (has_precedence, is_rival) = (core.has_precedence(*node), core.is_rival(*node));
+            let name = name.to_string();
+            (*node, AbsentNode { name, addresses, is_doubted, has_precedence, is_rival })
         });
         let absent = absent.collect();
         self.pcsd_probes.poll(now, absent, core.consensus().last_promotion())
@@ -200,9 +201,10 @@ impl Network {
     /// Returns the network-related `HostFacts`: membership warnings, link states and corosync.conf
     /// settings.
     pub(super) fn facts(&self) -> HostFacts {
-        let group = self.heartbeats.snapshot();
+        let (group, warnings) = (self.heartbeats.snapshot(), self.heartbeats.warnings());
         HostFacts {
-            membership_warnings: self.heartbeats.warnings(),
+            other_keys: nodes_with_other_key(&group, &warnings),
+            membership_warnings: warnings,
             links: Links::of(&group),
             needed_voters: NeededVoters::of(&group),
             device: self.device.status(),

@@ -282,6 +282,9 @@ pub enum StoredLog {
     InUse {
         #[serde(default)]
         last_promotion: u64,
+        /// `true` if `last_promotion` is known. Older versions omit it.
+        #[serde(default)]
+        is_read: bool,
     },
     /// The log cannot be read.
     #[serde(other)]

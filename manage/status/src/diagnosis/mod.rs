@@ -100,7 +100,11 @@ impl Diagnosis {
     /// lists must hide nothing from `observation`.
     pub fn add_unfenceable_nodes(&mut self, observation: &Observation<'_>) {
         let Observation { cib, snapshot, live, now, .. } = *observation;
-        let Some(info) = live.filter(|info| !info.awaits_configuration()) else { return };
+        // Booted nodes arm their watchdogs only when they may elect a DC.
+        let is_judged = |info: &&LiveInfo| {
+            !info.awaits_configuration() && info.dc.is_some() && info.hold.is_none()
+        };
+        let Some(info) = live.filter(is_judged) else { return };
         let (fencer, now) = (info.fencer.clone(), WallTime::from_secs(now.unix_secs()));
         let found = fencing::unfenceable(cib, &snapshot.status, fencer, now, |node| node.online);
         self.add(found, Listing::Abridged);

@@ -37,9 +37,8 @@ impl NodeCore {
                 self.missing_voters(voters, &missing)
             }
             CommitBlocker::GivenUp { by } => {
-                let Hold { node, reason, .. } = self.hold_for_promotion(by);
-                let text = format!("{reason}; start the cluster on {node}, or repair the network");
-                (ObstacleKind::ConfigurationMissing, text)
+                let Hold { reason, advice, .. } = self.hold_for_promotion(by);
+                (ObstacleKind::ConfigurationMissing, format!("{reason}. {advice}"))
             }
             CommitBlocker::NoLeader => match self.fencer.targets().next() {
                 // In a two-node cluster, no DC can be elected during a fencing, because this node
@@ -48,14 +47,24 @@ impl NodeCore {
                     ObstacleKind::Fencing,
                     format!("there is no DC until the fencing of {} has ended", target.name),
                 ),
-                None if self.consensus.abstains() => (
-                    ObstacleKind::Election,
-                    "a DC is elected when the missing nodes have had time to report".to_owned(),
-                ),
+                None if self.consensus.abstains() => {
+                    (ObstacleKind::Election, self.describe_inquiry())
+                }
                 Some(_) | None => (ObstacleKind::Election, "a DC is being elected".to_owned()),
             },
             CommitBlocker::Stopped { reason } => (ObstacleKind::Stopped, reason),
         })
+    }
+
+    fn describe_inquiry(&self) -> String {
+        match self.awaited_rival().map(|node| self.name_of(node)) {
+            Some(node) => format!(
+                "no DC is elected, because {node} runs with another cluster key and may be in \
+                 service. If it is, run 'pcs cluster authkey sync' there. Otherwise make sure that \
+                 'pcs status pcsd {node}' reaches it, or stop the cluster there"
+            ),
+            None => "a DC is elected when the missing nodes have had time to report".to_owned(),
+        }
     }
 
     /// Returns the wait for an absent node that has continued without this partition.
@@ -82,10 +91,14 @@ impl NodeCore {
     }
 
     fn hold_for_promotion(&self, node: NodeId) -> Hold {
+        let has_other_key = self.sightings.inquiry.has_other_key(node);
         let node = self.name_of(node);
         let reason =
             format!("{node} has continued without this node, and has the current configuration");
-        let advice = format!("Start the cluster on {node}, or repair the network");
+        let advice = match has_other_key {
+            true => format!("Run 'pcs cluster authkey sync' on {node}"),
+            false => format!("Start the cluster on {node}, or repair the network"),
+        };
         Hold { node, reason, advice }
     }
 

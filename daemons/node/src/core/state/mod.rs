@@ -5,6 +5,7 @@ mod admitted;
 mod confirmations;
 mod fencings;
 mod going_alone;
+mod inquiry;
 mod kept_attributes;
 mod leaving;
 mod listening;

@@ -6,6 +6,8 @@ use model::{BootId, Incarnation, Monotonic, NodeId, View};
 use serde::{Deserialize, Serialize};
 use stonithd::core::FencingId;
 
+use super::inquiry::Inquiry;
+
 /// The voters that a node has met and the returns that it has seen, as it saves them for its next daemon.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::core) struct Met {
@@ -54,8 +56,7 @@ pub(in crate::core) struct Sightings {
     /// The absent nodes about which nothing has been learned since the last unfencing of any node.
     predating_unfencing: BTreeSet<NodeId>,
     unproven: BTreeSet<NodeId>,
-    inquired: Vec<NodeId>,
-    inquiry_ends: Monotonic,
+    pub(in crate::core) inquiry: Inquiry,
     saved: Option<Met>,
     is_unfencing: bool,
     displaced: BTreeSet<NodeId>,
@@ -121,9 +122,10 @@ impl Sightings {
     /// Extends the reports and the wait for them by the length of a stall, in which this node could
     /// not ask.
     pub(in crate::core) fn note_stall(&mut self, stall_ms: u64) {
-        for until in self.in_service.values_mut().chain([&mut self.inquiry_ends]) {
+        for until in self.in_service.values_mut() {
             *until = *until + stall_ms;
         }
+        self.inquiry.extend(stall_ms);
     }
 
     pub(in crate::core) fn expire_in_service(&mut self, now: Monotonic) {
@@ -170,18 +172,6 @@ impl Sightings {
     /// Records the nodes that must join or be fenced. Returns `true` if they have changed.
     pub(in crate::core) fn note_unproven(&mut self, nodes: &BTreeSet<NodeId>) -> bool {
         std::mem::replace(&mut self.unproven, nodes.clone()) != *nodes
-    }
-
-    /// Records the nodes that are asked before an election. A new one extends the wait to `until`.
-    pub(in crate::core) fn note_inquired(&mut self, nodes: Vec<NodeId>, until: Monotonic) {
-        if nodes.iter().any(|node| !self.inquired.contains(node)) {
-            self.inquiry_ends = until;
-        }
-        self.inquired = nodes;
-    }
-
-    pub(in crate::core) fn is_inquiring(&self, now: Monotonic) -> bool {
-        !self.inquired.is_empty() && now < self.inquiry_ends
     }
 
     /// Records whether this node is being unfenced. Returns `true` if that has changed.

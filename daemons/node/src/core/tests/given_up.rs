@@ -8,6 +8,7 @@ use status::problem::ProblemKind;
 
 use super::way_back::{DEADTIME_MS, ONE, TWO, given_up, pair, remove, start_alone};
 use crate::core::Input;
+use crate::core::host_facts::HostFacts;
 use crate::core::message::{Action, Caller, Change, FenceParams, ToolRequest};
 use crate::core::sbd_report::may_send;
 use crate::core::testing::{Cluster, FENCED};
@@ -538,15 +539,8 @@ fn a_doubted_node_that_the_operator_has_confirmed_off_is_not_fenced_after_anothe
 #[test]
 fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a_dc() {
     let three = NodeId(3);
-    let guarded = || Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 };
     for has_continued in [true, false] {
-        // Unlike `FENCED`, this spelling adds no device.
-        let mut cluster = Cluster::with(3, &[("stonith-enabled", "on")], &["a"]);
-        [ONE, TWO, three].into_iter().for_each(|node| cluster.input(node, guarded()));
-        cluster.run(3_000);
-        [ONE, TWO, three].into_iter().for_each(|node| cluster.power_off(node));
-        [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
-        cluster.view(&[ONE, TWO], true);
+        let mut cluster = booted_with_watchdogs();
         cluster.run(4_000);
         for node in [ONE, TWO] {
             let core = cluster.core(node);
@@ -563,6 +557,52 @@ fn with_only_watchdogs_booted_nodes_let_a_missing_one_report_before_they_elect_a
         assert_eq!(cluster.active_nodes("a").is_empty(), has_continued);
         assert_eq!(cluster.core(ONE).questioned_nodes().is_empty(), !has_continued);
         assert_eq!(cluster.core(ONE).postpones_watchdog(), has_continued);
+    }
+}
+
+/// Returns three nodes with only watchdogs, of which the first two have just booted.
+fn booted_with_watchdogs() -> Cluster {
+    // Unlike `FENCED`, this spelling adds no device.
+    let (mut cluster, all) = (Cluster::with(3, &[("stonith-enabled", "on")], &["a"]), [1, 2, 3]);
+    all.into_iter().for_each(|node| cluster.input(NodeId(node), guarded()));
+    cluster.run(3_000);
+    all.into_iter().for_each(|node| cluster.power_off(NodeId(node)));
+    [ONE, TWO].into_iter().for_each(|node| cluster.start(node, false));
+    cluster.view(&[ONE, TWO], true);
+    cluster
+}
+
+fn guarded() -> Input {
+    Input::Guarded { watchdog_ms: 5_000, ends_after_ms: 8_000 }
+}
+
+fn hear_other_keys(cluster: &mut Cluster, nodes: &[NodeId]) {
+    let facts = HostFacts { other_keys: nodes.iter().copied().collect(), ..HostFacts::default() };
+    for node in [ONE, TWO] {
+        cluster.input(node, Input::HostFacts(Box::new(facts.clone())));
+    }
+}
+
+#[test]
+fn booted_nodes_wait_for_a_node_with_another_key_until_it_reports_or_falls_silent() {
+    for has_reported in [true, false] {
+        let (mut cluster, three) = (booted_with_watchdogs(), NodeId(3));
+        hear_other_keys(&mut cluster, &[three]);
+        cluster.run(120_000);
+        let core = cluster.core(ONE);
+        assert!(core.dc().is_none() && core.postpones_watchdog() && core.is_rival(three));
+        let (_, text) = core.log_obstacle(false).unwrap();
+        assert!(text.contains("n3 runs with another cluster key"), "{text}");
+        if has_reported {
+            [ONE, TWO].into_iter().for_each(|node| cluster.input(node, Input::NotServing(three)));
+        } else {
+            hear_other_keys(&mut cluster, &[]);
+        }
+        cluster.run(500);
+        [ONE, TWO].into_iter().for_each(|node| cluster.input(node, guarded()));
+        cluster.run(60_000);
+        assert_eq!(cluster.active_nodes("a").len(), 1);
+        assert_eq!(cluster.core(ONE).is_rival(three), has_reported, "serving nodes keep asking");
     }
 }
 
