@@ -177,8 +177,10 @@ impl World {
                 let left_running = self.host(other).active.iter().cloned().collect();
                 self.input(node, life, Input::NeverContinued { node: other, left_running });
                 concluded.push(other);
-            } else if is_rival && !self.reports_service(other) {
-                self.input(node, life, Input::NotServing(other));
+            } else if is_rival {
+                let serves = self.reports_service(other);
+                let report = if serves { Input::InService } else { Input::NotServing };
+                self.input(node, life, report(other));
             }
         }
         concluded

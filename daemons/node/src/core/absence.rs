@@ -25,7 +25,7 @@ pub(super) const PCSD_WAIT_MS: u64 = 5_000;
 
 /// The lifetime of a report that the cluster is in service on an absent node. It outlasts a failed
 /// request, and an election or a restart of the daemon there.
-const IN_SERVICE_MS: u64 = 15_000;
+pub(super) const IN_SERVICE_MS: u64 = 15_000;
 
 impl NodeCore {
     /// Returns whether an absent node is off.
@@ -120,6 +120,13 @@ impl NodeCore {
         can_resolve && self.may_be_outdated(record)
     }
 
+    /// Returns `true` if `startup-fencing=false` has turned the doubt off.
+    pub(super) fn trusts_missing_nodes(&self) -> bool {
+        !self.policy.startup_fencing
+            && !self.policy.ignores_quorum
+            && !self.going_alone.may_start_alone()
+    }
+
     /// Returns `true` if a node may have started resources that its record does not show.
     pub(super) fn may_be_outdated(&self, record: &NodeRecord) -> bool {
         let (node, policy) = (record.node, &self.policy);
@@ -139,12 +146,9 @@ impl NodeCore {
             let is_back = self.shares_log(node)
                 && (node == self.settings.me || self.consensus.has_session(node))
                 && self.view.has_boot(node, record.boot);
-            let is_trusted = !policy.startup_fencing
-                && !policy.ignores_quorum
-                && !self.going_alone.may_start_alone();
             is_back
                 || was_never_started
-                || is_trusted
+                || self.trusts_missing_nodes()
                 || (self.sightings.never_continued(node)
                     && (!policy.ignores_quorum || self.sightings.is_only_suspected(node)))
         };
@@ -328,6 +332,7 @@ impl NodeCore {
 
     /// Handles [`super::Input::InService`], and cancels the fencings that have not begun.
     pub(super) fn note_in_service(&mut self, now: Now, node: NodeId) {
+        self.sightings.inquiry.note_in_service(node, now.monotonic + IN_SERVICE_MS);
         if self.has_precedence(node) {
             self.sightings.note_in_service(node, now.monotonic + IN_SERVICE_MS);
             self.cancel_fencings_if_replaced(now);

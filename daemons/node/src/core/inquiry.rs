@@ -11,7 +11,7 @@ use crmd::core::Now;
 use membership::raft;
 use model::NodeId;
 
-use super::absence::PCSD_WAIT_MS;
+use super::absence::{IN_SERVICE_MS, PCSD_WAIT_MS};
 use super::host_facts::FACTS_INTERVAL_MS;
 use super::node_core::NodeCore;
 
@@ -35,6 +35,8 @@ impl NodeCore {
         self.sightings.inquiry.has_other_key(node)
             && self.view.quorate
             && self.policy.fencing
+            // Otherwise the members would serve, and be reset again, after every boot.
+            && !self.trusts_missing_nodes()
             && self.has_watchdogs()
             && !self.policy.has_fence_device
     }
@@ -51,7 +53,12 @@ impl NodeCore {
 
     /// Returns the rival for whose report the election waits without a deadline.
     pub(super) fn awaited_rival(&self) -> Option<NodeId> {
-        self.sightings.inquiry.unreported().find(|node| self.is_rival(*node))
+        self.sightings.inquiry.awaited().find(|node| self.is_rival(*node))
+    }
+
+    /// Handles [`super::Input::NotServing`].
+    pub(super) fn note_not_serving(&mut self, now: Now, node: NodeId) {
+        self.sightings.inquiry.note_not_serving(node, now.monotonic + PCSD_WAIT_MS);
     }
 
     /// Delays the election while a report may still arrive. A DC would record the members as active,
@@ -62,6 +69,8 @@ impl NodeCore {
         // A starting daemon reports other keys only after one token.
         let wait_ms = PCSD_WAIT_MS.max(self.settings.token_ms + 2 * FACTS_INTERVAL_MS);
         self.sightings.inquiry.set_asked(awaited, now.monotonic + wait_ms);
+        // A rival's silence or denial must outlast an election or a restart of its daemon.
+        self.sightings.inquiry.update(now.monotonic, now.monotonic + IN_SERVICE_MS);
         // A leader has already waited for the reports, and needs this node's watchdog soon.
         let is_led = self.leadership().leader.is_some_and(|node| node != self.settings.me);
         let is_early = self.sightings.inquiry.is_before_deadline(now.monotonic);

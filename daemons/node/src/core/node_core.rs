@@ -207,7 +207,7 @@ impl NodeCore {
             }
             Input::PromotedElsewhere { by, promotion } => self.note_promotion(now, by, promotion),
             Input::InService(node) => self.note_in_service(now, node),
-            Input::NotServing(node) => self.sightings.inquiry.note_report(node),
+            Input::NotServing(node) => self.note_not_serving(now, node),
             Input::Listen { ms } => self.listening.begin(now.monotonic, ms),
             Input::PeerLeft(node) => self.handle_peer_left(now, node),
             Input::HoldFencing { ms } => self.await_absent_nodes(now, ms),

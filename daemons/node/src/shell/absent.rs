@@ -56,7 +56,7 @@ pub(super) struct PcsdReport {
     /// The state of the log, if that was asked.
     log: Option<StoredLog>,
     left_running: Vec<ResourceId>,
-    /// `None` if that was not asked.
+    /// `None` if the request lacked that question.
     in_service: Option<bool>,
 }
 
@@ -137,8 +137,8 @@ impl PcsdProbes {
         self.probes.get(&node)?.report.as_ref()
     }
 
-    /// Collects finished checks and starts those that are due. Returns what the doubted nodes have
-    /// just reported.
+    /// Collects finished checks and starts those that are due. Returns what the nodes have just
+    /// reported.
     pub(super) fn poll(
         &mut self,
         now: Duration,

@@ -146,7 +146,7 @@ impl Network {
     }
 
     /// Refreshes the addresses of this node and of unconnected members, and checks whether pcsd is
-    /// reachable on offline nodes. `now` is the time since the daemon's start. Returns what the doubted
+    /// reachable on offline nodes. `now` is the time since the daemon's start. Returns what those
     /// nodes have reported.
     pub(super) fn probe(&mut self, now: Duration, core: &NodeCore) -> Vec<Input> {
         let own = self.own_addresses();

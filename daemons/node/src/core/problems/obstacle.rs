@@ -47,24 +47,24 @@ impl NodeCore {
                     ObstacleKind::Fencing,
                     format!("there is no DC until the fencing of {} has ended", target.name),
                 ),
-                None if self.consensus.abstains() => {
-                    (ObstacleKind::Election, self.describe_inquiry())
-                }
+                None if self.consensus.abstains() => self.inquiry_obstacle(),
                 Some(_) | None => (ObstacleKind::Election, "a DC is being elected".to_owned()),
             },
             CommitBlocker::Stopped { reason } => (ObstacleKind::Stopped, reason),
         })
     }
 
-    fn describe_inquiry(&self) -> String {
-        match self.awaited_rival().map(|node| self.name_of(node)) {
-            Some(node) => format!(
-                "no DC is elected, because {node} runs with another cluster key and may be in \
-                 service. If it is, run 'pcs cluster authkey sync' there. Otherwise make sure that \
-                 'pcs status pcsd {node}' reaches it, or stop the cluster there"
-            ),
-            None => "a DC is elected when the missing nodes have had time to report".to_owned(),
-        }
+    fn inquiry_obstacle(&self) -> (ObstacleKind, String) {
+        let Some(node) = self.awaited_rival().map(|node| self.name_of(node)) else {
+            let text = "a DC is elected when the missing nodes have had time to report";
+            return (ObstacleKind::Election, text.to_owned());
+        };
+        let text = format!(
+            "no DC is elected while {node}, which has another cluster key, may be in service. If it \
+             is, run 'pcs cluster authkey sync' there. Otherwise run that here, or stop the cluster \
+             there. 'pcs pcsd status {node}' shows whether this node can ask it"
+        );
+        (ObstacleKind::ConfigurationMissing, text)
     }
 
     /// Returns the wait for an absent node that has continued without this partition.
@@ -82,7 +82,11 @@ impl NodeCore {
              that the cluster is in service there",
             node = Text::node(self.name_of(node))
         );
-        (reason, "Repair the cluster's links, or stop the cluster on this node")
+        let advice = match self.sightings.inquiry.has_other_key(node) {
+            true => "Run 'pcs cluster authkey sync' there, or stop the cluster on this node",
+            false => "Repair the cluster's links, or stop the cluster on this node",
+        };
+        (reason, advice)
     }
 
     fn hold_for_service(&self, node: NodeId) -> Hold {

@@ -592,13 +592,25 @@ fn booted_nodes_wait_for_a_node_with_another_key_until_it_reports_or_falls_silen
         let core = cluster.core(ONE);
         assert!(core.dc().is_none() && core.postpones_watchdog() && core.is_rival(three));
         let (_, text) = core.log_obstacle(false).unwrap();
-        assert!(text.contains("n3 runs with another cluster key"), "{text}");
+        assert!(text.contains("n3, which has another cluster key"), "{text}");
+        let report = |cluster: &mut Cluster, input: fn(NodeId) -> Input, seconds| {
+            for _ in 0..seconds {
+                [ONE, TWO].into_iter().for_each(|node| cluster.input(node, input(three)));
+                cluster.run(1_000);
+            }
+            cluster.core(ONE).postpones_watchdog()
+        };
+        // Its daemon restarts, and then only its pcsd is reached.
+        assert!(report(&mut cluster, Input::NotServing, 10));
         if has_reported {
-            [ONE, TWO].into_iter().for_each(|node| cluster.input(node, Input::NotServing(three)));
+            assert!(report(&mut cluster, Input::InService, 1));
+            assert!(report(&mut cluster, Input::NotServing, 13));
+            assert!(!report(&mut cluster, Input::NotServing, 3));
         } else {
             hear_other_keys(&mut cluster, &[]);
+            assert!(report(&mut cluster, Input::InService, 30));
+            cluster.run(15_000);
         }
-        cluster.run(500);
         [ONE, TWO].into_iter().for_each(|node| cluster.input(node, guarded()));
         cluster.run(60_000);
         assert_eq!(cluster.active_nodes("a").len(), 1);
