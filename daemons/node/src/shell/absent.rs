@@ -111,6 +111,8 @@ struct Probe {
     due: Duration,
     /// `true` if the running check asks whether the node has continued alone.
     asks_for_log: bool,
+    /// `true` once the node has reported that it has continued alone.
+    has_continued: bool,
     report: Option<PcsdReport>,
 }
 
@@ -150,7 +152,16 @@ impl PcsdProbes {
         for (id, node) in absent {
             let probe = self.probes.entry(id).or_default();
             if let Some(Ok(report)) = probe.running.try_join_next() {
-                inputs.extend(report.input(id, &node, own_promotion));
+                let input = report.input(id, &node, own_promotion);
+                if matches!(input, Some(Input::PromotedElsewhere { .. }))
+                    && !std::mem::replace(&mut probe.has_continued, true)
+                {
+                    tracing::warn!(
+                        "pcsd reports that {} has continued without this node",
+                        node.name
+                    );
+                }
+                inputs.extend(input);
                 probe.report = Some(report);
             }
             if node.is_doubted && !probe.asks_for_log {

@@ -302,7 +302,9 @@ fn sync_key(source: Option<&str>, odd: &str) -> Remedy {
     let command = ["pcs", "cluster", "authkey", "sync"];
     match source {
         Some(source) => Remedy::run(format!("Send the key to {odd}"), command).on_node(source),
-        None => Remedy::run("Send the key from the node that has the current one", command),
+        None => {
+            Remedy::run("Send the key from a node that serves, or else has the newest one", command)
+        }
     }
 }
 

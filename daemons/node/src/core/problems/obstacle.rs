@@ -10,6 +10,7 @@ use status::live::{Hold, ObstacleKind};
 use status::problem::Text;
 use status::text;
 
+use crate::core::absence::IN_SERVICE_MS;
 use crate::core::node_core::NodeCore;
 
 impl NodeCore {
@@ -61,8 +62,9 @@ impl NodeCore {
         };
         let text = format!(
             "no DC is elected while {node}, which has another cluster key, may be in service. If it \
-             is, run 'pcs cluster authkey sync' there. Otherwise run that here, or stop the cluster \
-             there. 'pcs pcsd status {node}' shows whether this node can ask it"
+             is, run 'pcs cluster authkey sync' there. The wait ends once {node} has been silent \
+             for {seconds} s, or its pcsd has denied that for as long; see 'pcs pcsd status {node}'",
+            seconds = IN_SERVICE_MS / 1000
         );
         (ObstacleKind::ConfigurationMissing, text)
     }
