@@ -600,7 +600,7 @@ const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
     ("fn base_id(id", &["base/model/src/instance.rs"]),
     ("struct Now ", &["base/model/src/time.rs"]),
     ("strsim::", &["base/model/src/nearest.rs"]),
-    // Three of these files replace a path and sync its directory. The others rename files that need
+    // Some of these files replace a path and sync its directory. The others rename files that need
     // not survive a power loss.
     (
         "fs::rename(",
@@ -609,6 +609,7 @@ const UNIQUE_HELPERS: &[(&str, &[&str])] = &[
             "manage/client/src/replace.rs",
             "daemons/qdevice/src/certificates/mod.rs",
             "membership/src/raft/log_store.rs",
+            "membership/src/heartbeat/staged.rs",
             "daemons/node/src/shell/bootstrap.rs",
             "base/exec/src/log/file.rs",
             "daemons/node/src/shell/event_writer.rs",
