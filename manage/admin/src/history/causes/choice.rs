@@ -70,6 +70,12 @@ impl<'a> Action<'a> {
     fn is_start(&self) -> bool {
         matches!(self.name, AgentAction::Start | AgentAction::Promote | AgentAction::MigrateFrom)
     }
+
+    /// Returns the stop of the instance that this action starts, if it starts one.
+    pub(super) fn stop_of_started(&self) -> Option<Self> {
+        let starts = matches!(self.name, AgentAction::Start | AgentAction::MigrateFrom);
+        starts.then_some(Self { name: AgentAction::Stop, ..*self })
+    }
 }
 
 impl<'a> Plan<'a> {

@@ -195,6 +195,10 @@ impl<'a> Tracer<'a> {
 
     /// Returns the cause of an operation that has ended.
     fn close(&mut self, entry: &Entry, action: &Action<'a>) -> Option<Cause> {
+        if let Some(stop) = action.stop_of_started() {
+            // The instance of the split has ended, even if no DC has recorded its stop.
+            self.reunion.remove(&stop);
+        }
         let work = self.work.entry(entry.id.by).or_default();
         let open = work.open.remove(action).filter(|_| !work.is_new_term && !work.is_complete);
         if let Some(healed) = self.reunion.remove(action) {

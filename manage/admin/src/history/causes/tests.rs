@@ -65,6 +65,17 @@ fn the_work_of_a_complete_plan_does_not_cause_the_next_one() {
 }
 
 #[test]
+fn a_split_causes_only_the_stop_of_the_instance_that_ran_during_it() {
+    let healed =
+        json!({"kind": "split-healed", "node": "ser2", "peer": "ser1", "resources": ["web"]});
+    let stop = "stop web on ser2";
+    assert_eq!(cause_after(vec![healed.clone()], stop).unwrap(), "it ran on both nodes");
+    let started = operation("start", "web", "ser2", 0);
+    let events = vec![healed, started, by_anna("moved web"), plan(CHANGED, &[stop])];
+    assert_eq!(cause_after(events, stop).unwrap(), "anna moved web");
+}
+
+#[test]
 fn a_fencing_is_no_cause_once_its_node_has_returned() {
     let events = vec![
         operation("start", "web", "ser1", 0),
