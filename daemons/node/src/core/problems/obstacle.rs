@@ -63,7 +63,8 @@ impl NodeCore {
         let text = format!(
             "no DC is elected while {node}, which has another cluster key, may be in service. If it \
              is, run 'pcs cluster authkey sync' there. The wait ends once {node} has been silent \
-             for {seconds} s, or its pcsd has denied that for as long; see 'pcs pcsd status {node}'",
+             for {seconds} s, or its pcsd has reported for as long that it does not serve; see \
+             'pcs pcsd status {node}'",
             seconds = IN_SERVICE_MS / 1000
         );
         (ObstacleKind::ConfigurationMissing, text)
