@@ -8,7 +8,7 @@ use model::{BootId, Incarnation, NodeId, NodeName, View};
 
 use super::beat::Heartbeat;
 use super::log_claim::LogClaim;
-use super::quorum::VoteRules;
+use super::quorum::{VoteMemory, VoteRules};
 use corosync_conf::{Conf, Transport};
 
 /// The identity of the local node during one run of its node daemon.
@@ -176,6 +176,9 @@ pub enum Effect {
     /// Ask the quorum device, if there is one, for its vote on a new membership. Emitted for every
     /// membership, and before `Effect::View`.
     AskDevice(DeviceQuestion),
+    /// Save this for the next daemon in this boot, or remove the saved value. That must be done before
+    /// the next effect is acted on.
+    KeepVotes(Option<VoteMemory>),
     /// The result of [`VoteRules::smallest_quorum`] has changed. It is `None` at first.
     SmallestQuorum(Option<usize>),
     /// Whether a node of a pair has quorum without having seen its peer. It is `false` at first.

@@ -36,7 +36,7 @@ use super::event::{
 };
 use super::log_claim::LogClaim;
 use super::peer::{Contact, HeartbeatOutcome, Peer};
-use super::quorum::{VoteHistory, configured_votes};
+use super::quorum::{VoteHistory, VoteMemory, configured_votes};
 
 /// The threshold below which a late timer counts as scheduling jitter rather than a pause.
 const LATENESS_IGNORED_MS: u64 = 20;
@@ -70,6 +70,8 @@ pub struct Group {
     /// The highest view number that this node has installed or proposed.
     highest: u64,
     history: VoteHistory,
+    /// The value of the last `Effect::KeepVotes`, if there was one.
+    kept_votes: Option<Option<VoteMemory>>,
     /// The local state of the replicated log, or `None` until the node daemon has reported it.
     log: Option<LogClaim>,
     /// The value of the last `Effect::SmallestQuorum`.
@@ -141,6 +143,7 @@ impl Group {
             newer: NewerSettings::default(),
             highest: me.last_view,
             history: VoteHistory::new(expected),
+            kept_votes: None,
             log: None,
             smallest_quorum: None,
             starts_alone: false,
@@ -205,7 +208,7 @@ impl Group {
                 self.has_changes = true;
             }
             Event::Restarted => (self.history.is_resuming, self.has_changes) = (true, true),
-            Event::WasAlone => self.resume_alone(),
+            Event::WasAlone => (self.was_alone, self.has_changes) = (true, true),
             Event::Log(claim) => {
                 self.log = Some(*claim);
                 self.has_changes = true;
@@ -734,4 +737,5 @@ mod simulation;
 mod tests;
 mod token_limit;
 mod vote_count;
+mod vote_memory;
 mod warnings;

@@ -54,3 +54,4 @@ pub use event::{
 };
 pub use group::Group;
 pub use peer::overdue_ms;
+pub use quorum::VoteMemory;

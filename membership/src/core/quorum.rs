@@ -7,6 +7,7 @@ use corosync_conf::{QuorumSettings, TieBreaker};
 use model::group::{ByLog, DeviceCount, Quorum};
 use model::quorum_device::DeviceVote;
 use model::{Monotonic, NodeId, Safeguard};
+use serde::{Deserialize, Serialize};
 
 use super::log_claim::Share;
 
@@ -142,6 +143,20 @@ pub struct VoteHistory {
     pub is_set_by_operator: bool,
     /// `true` if an operator has set the expected votes, and they have not risen since.
     pub is_overridden: bool,
+}
+
+/// The part of the vote history that outlives a restart of the node daemon.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VoteMemory {
+    /// The expected votes according to corosync.conf.
+    pub(super) configured: u32,
+    pub(super) quorum_digest: u64,
+    pub(super) expected: u32,
+    pub(super) highest_expected: u32,
+    pub(super) wait_for_all_satisfied: bool,
+    pub(super) last_quorate: Option<(u64, BTreeSet<NodeId>)>,
+    pub(super) is_set_by_operator: bool,
+    pub(super) is_overridden: bool,
 }
 
 /// The inputs to a view's quorum other than the votes of its members.

@@ -38,6 +38,7 @@ pub use staged::{
     StagedFile, StagedStep, StagingError, discard_staged_keys, remove_unused_keys, sync_keys,
 };
 
+use crate::core::VoteMemory;
 use crate::core::log_claim::LogClaim;
 use crate::core::{Identity, PeerChange, Warning};
 use crate::seal::Keyring;
@@ -58,6 +59,8 @@ pub struct Config {
     pub keyring: Keyring,
     /// The local node's name if corosync.conf gives it none.
     pub host_name: NodeName,
+    /// The votes of a previous daemon that had quorum a moment ago.
+    pub votes: Option<VoteMemory>,
 }
 
 /// A notification from the heartbeat thread.
@@ -92,6 +95,8 @@ pub enum Notice {
     AwaitToken { ms: u64 },
     /// See [`crate::core::Effect::AskDevice`].
     AskDevice(DeviceQuestion),
+    /// See [`crate::core::Effect::KeepVotes`].
+    KeepVotes(Option<VoteMemory>),
     /// See [`crate::core::Effect::SmallestQuorum`].
     SmallestQuorum(Option<usize>),
     /// See [`crate::core::Effect::StartsAlone`].
@@ -204,7 +209,7 @@ pub fn spawn(
     config: Config,
     notify: impl FnMut(Notice) + Send + 'static,
 ) -> Result<Handle, StartError> {
-    let Config { identity, conf, keyring, host_name } = config;
+    let Config { identity, conf, keyring, host_name, votes } = config;
     if !conf.nodes.contains_key(&identity.node) {
         return Err(StartError::NotListed { node: identity.node, file: conf.file });
     }
@@ -232,6 +237,7 @@ pub fn spawn(
             conf,
             keyring,
             host_name,
+            votes,
             addresses,
             links,
             shared,

@@ -65,7 +65,8 @@ fn start_with(conf: &Conf, id: u32, life: u64, key: u8, hangs: bool) -> Node {
         last_view: 0,
     };
     let keyring = keyring(key);
-    let config = Config { identity, conf: conf.clone(), keyring, host_name: "host".into() };
+    let config =
+        Config { identity, conf: conf.clone(), keyring, host_name: "host".into(), votes: None };
     let handle = Arc::new(spawn(config, move |notice| drop(tell.send(notice))).unwrap());
     // Report progress twice before a later hang. A controller that hangs in its first millisecond
     // counts as still starting, and heartbeats would continue for a minute.
@@ -289,9 +290,10 @@ fn a_start_without_any_usable_link_is_refused() {
     };
     let keyring = keyring(1);
     let tell = move |notice| drop(tell.send(notice));
-    let error = spawn(Config { identity, conf, keyring, host_name: "host".into() }, tell)
-        .unwrap_err()
-        .to_string();
+    let error =
+        spawn(Config { identity, conf, keyring, host_name: "host".into(), votes: None }, tell)
+            .unwrap_err()
+            .to_string();
     let place = format!("UDP port {} on 127.0.0.1", port(5));
     assert!(error.contains(&place), "{error}");
     assert!(error.contains("is in use"), "{error}");

@@ -116,6 +116,7 @@ pub(super) struct Start {
     pub(super) conf: Conf,
     pub(super) keyring: Keyring,
     pub(super) host_name: NodeName,
+    pub(super) votes: Option<crate::core::VoteMemory>,
     pub(super) addresses: Addresses,
     pub(super) links: Links,
     pub(super) shared: Arc<Shared>,
@@ -170,17 +171,28 @@ struct Thread<Tell> {
 pub(super) fn run(start: Start, inbox: &Inbox, notify: impl FnMut(Notice)) {
     let real_time = realtime::make_real_time();
     realtime::lock_memory();
-    let Start { identity, conf, keyring, host_name, addresses, links, shared, mut woken, ready } =
-        start;
+    let Start {
+        identity,
+        conf,
+        keyring,
+        host_name,
+        votes,
+        addresses,
+        links,
+        shared,
+        mut woken,
+        ready,
+    } = start;
     let Links { links, error_messages, unresolved: _ } = links;
     let default_ms = default_token_ms(real_time, is_virtual_machine());
     let now = Monotonic(shared.now_ms());
+    let group_conf = GroupConf::new(&conf, default_ms, identity.node, &host_name);
+    let mut group = Group::new(identity, group_conf, now);
+    if let Some(votes) = votes {
+        group.restore_votes(votes);
+    }
     let mut thread = Thread {
-        group: Group::new(
-            identity,
-            GroupConf::new(&conf, default_ms, identity.node, &host_name),
-            now,
-        ),
+        group,
         sealer: Sealer::new(&keyring, identity.node, identity.incarnation),
         opener: Opener::new(keyring),
         identity,
@@ -315,6 +327,7 @@ impl<Tell: FnMut(Notice)> Thread<Tell> {
                 Effect::AskDevice(question) => Notice::AskDevice(question),
                 Effect::SmallestQuorum(nodes) => Notice::SmallestQuorum(nodes),
                 Effect::StartsAlone(value) => Notice::StartsAlone(value),
+                Effect::KeepVotes(memory) => Notice::KeepVotes(memory),
                 Effect::EvenSplit(rule) => Notice::EvenSplit(rule),
                 Effect::Listen { ms } => Notice::Listen { ms },
                 Effect::HoldFencing { ms } => Notice::HoldFencing { ms },

@@ -65,6 +65,7 @@ impl World {
         let incarnation = Incarnation(host.incarnation);
         let (boot, marked, last_view) = (host.boot, host.marked, host.last_view);
         let durable = host.disk.read();
+        let has_log = durable.as_ref().is_some_and(|log| !log.is_unwritten());
         let identity = Identity { node, boot, incarnation, seed, last_view };
         let settings = Settings {
             me: node,
@@ -103,7 +104,13 @@ impl World {
         for input in self.restored_connections(node) {
             core.handle(clocks, input, &mut first);
         }
-        let group = Group::new(identity, self.group_conf(node, &conf), Monotonic(0));
+        let mut group = Group::new(identity, self.group_conf(node, &conf), Monotonic(0));
+        let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
+        let is_restarting = self.host(node).had_quorum.is_some_and(is_recent);
+        if let Some(votes) = self.host(node).kept_votes.clone().filter(|_| is_restarting && has_log)
+        {
+            group.restore_votes(votes);
+        }
         let (life, first_connection) = (incarnation.0, self.number());
         self.host(node).core = Some(DaemonInstance {
             life,
@@ -139,8 +146,7 @@ impl World {
         self.configure_device_client(node);
         self.carry_out(node, life, false, first);
         self.inherit_fence_agents(node, life);
-        let is_recent = |(then, at)| then == boot && now - at <= node::core::QUORUM_MEMORY_MS;
-        if self.host(node).had_quorum.is_some_and(is_recent) {
+        if is_restarting {
             self.group_event(node, Event::Restarted);
             if self.host(node).last_members == 1 {
                 self.group_event(node, Event::WasAlone);

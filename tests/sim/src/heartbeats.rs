@@ -78,6 +78,7 @@ impl World {
                 Effect::AskDevice(question) => {
                     self.device_client_event(node, qdevice::core::Event::Question(question));
                 }
+                Effect::KeepVotes(memory) => self.host(node).kept_votes = memory,
                 Effect::SmallestQuorum(size) => {
                     let input = Box::new(Input::SmallestQuorum(size));
                     self.after(1, SimEvent::Input { node, life, input });

@@ -100,6 +100,8 @@ pub(crate) struct Host {
     pub(crate) had_quorum: Option<(model::BootId, u64)>,
     /// The number of members at that time.
     pub(crate) last_members: usize,
+    /// The votes that the node daemon has saved for its successor.
+    pub(crate) kept_votes: Option<membership::core::VoteMemory>,
     pub(crate) incarnation: u64,
     pub(crate) last_view: u64,
     pub(crate) core: Option<DaemonInstance>,
@@ -330,6 +332,7 @@ impl Host {
             kept_revocations: String::new(),
             had_quorum: None,
             last_members: 0,
+            kept_votes: None,
             incarnation: 0,
             last_view: 0,
             core: None,

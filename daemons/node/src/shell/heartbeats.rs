@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use corosync_conf::Conf;
 use membership::core::log_claim::LogClaim;
-use membership::core::{Identity, PeerChange, Warning};
+use membership::core::{PeerChange, Warning};
 use membership::heartbeat::{
     self, Addresses, Config, Handle, LinkError, Notice, Silence, StartError,
 };
 use membership::seal::Keyring;
 use model::group::GroupStatus;
 use model::quorum_device::{DeviceAnswer, DeviceQuestion};
-use model::{NodeId, NodeName, View};
+use model::{NodeId, View};
 use tokio::sync::{mpsc, watch};
 
 /// The time to wait for peers to acknowledge a graceful leave. They do so within half a second or
@@ -46,6 +46,8 @@ pub(super) enum GroupInput {
     },
     /// The quorum device, if there is one, must be asked for its vote on a new view.
     AskDevice(DeviceQuestion),
+    /// See [`membership::core::Effect::KeepVotes`].
+    KeepVotes(Option<membership::core::VoteMemory>),
     /// The fewest nodes that can have quorum, if they are no majority.
     SmallestQuorum(Option<usize>),
     StartsAlone(bool),
@@ -83,15 +85,10 @@ impl Heartbeats {
     ///
     /// # Errors
     /// Returns an error if none of this node's links is usable.
-    pub(super) async fn start(
-        identity: Identity,
-        conf: Conf,
-        keyring: Keyring,
-        host_name: NodeName,
-    ) -> Result<Self, StartError> {
+    pub(super) async fn start(config: Config) -> Result<Self, StartError> {
         let (sender, inputs) = mpsc::unbounded_channel();
         let mut names: std::collections::BTreeMap<NodeId, String> =
-            conf.nodes.values().map(|node| (node.id, node.name.to_string())).collect();
+            config.conf.nodes.values().map(|node| (node.id, node.name.to_string())).collect();
         let (stuck_sender, stuck) = watch::channel(false);
         let on_notice = move |notice| {
             if let Notice::Stuck(is_stuck) = notice {
@@ -105,7 +102,7 @@ impl Heartbeats {
             // Sending fails only after the event loop has ended.
             let _sent = input(notice, &name).map(|input| sender.send(input));
         };
-        let handle = heartbeat::spawn(Config { identity, conf, keyring, host_name }, on_notice)?;
+        let handle = heartbeat::spawn(config, on_notice)?;
         // Wait for the token timeout, which depends on whether the thread obtains real-time
         // scheduling.
         for _ in 0..FIRST_STATUS_TRIES {
@@ -257,6 +254,7 @@ fn input(notice: Notice, name: &impl Fn(&NodeId) -> String) -> Option<GroupInput
         Notice::AskDevice(question) => GroupInput::AskDevice(question),
         Notice::SmallestQuorum(nodes) => GroupInput::SmallestQuorum(nodes),
         Notice::StartsAlone(value) => GroupInput::StartsAlone(value),
+        Notice::KeepVotes(memory) => GroupInput::KeepVotes(memory),
         Notice::EvenSplit(rule) => GroupInput::EvenSplit(rule),
         Notice::Left => GroupInput::Left,
     })

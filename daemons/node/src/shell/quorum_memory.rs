@@ -2,12 +2,13 @@
 //!
 //! `wait_for_all` is meant for a node that is starting, so it must not apply after a daemon crash.
 //! Otherwise, if the surviving node's daemon crashed while fencing the peer, the node would wait
-//! for that peer and stop its own resources.
+//! for that peer and stop its own resources. The same holds for lowered votes and the tie breaker.
 
 use std::collections::BTreeSet;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use membership::core::VoteMemory;
 use model::{Paths, ResourceId};
 use nix::time::{ClockId, clock_gettime};
 
@@ -21,6 +22,7 @@ pub(super) struct QuorumMemory {
     /// The same, while this node is the only member.
     alone: PathBuf,
     met: PathBuf,
+    votes: PathBuf,
     left_running: PathBuf,
     executor: lrmd::Paths,
 }
@@ -31,6 +33,7 @@ impl QuorumMemory {
             quorum: paths.run_dir().join("quorum"),
             alone: paths.run_dir().join("quorum-alone"),
             met: paths.met_file(),
+            votes: paths.run_dir().join("votes.json"),
             left_running: paths.left_running_file(),
             executor: lrmd::Paths { run: paths.run_dir(), ..lrmd::Paths::default() },
         }
@@ -49,7 +52,9 @@ impl QuorumMemory {
     /// Removes what an earlier daemon has saved about the other members. Released versions do not
     /// update those files, so they are outdated once such a version has run.
     pub(super) fn forget_companions(&self) -> io::Result<()> {
-        [&self.met, &self.alone].into_iter().try_for_each(|path| remove_if_present(path))
+        [&self.met, &self.alone, &self.votes]
+            .into_iter()
+            .try_for_each(|path| remove_if_present(path))
     }
 
     /// Returns the voters that the previous daemon had met, in the form in which it saved them.
@@ -58,11 +63,17 @@ impl QuorumMemory {
     }
 
     pub(super) fn save_met(&self, text: &str) {
-        let path = &self.met;
-        if exec::files::replace(path, text.as_bytes(), exec::files::FileOptions::RUNTIME).is_err() {
-            // A missing file is safe, but an outdated one is not.
-            let _removed = std::fs::remove_file(path);
-        }
+        replace_or_remove(&self.met, Some(text));
+    }
+
+    /// Returns the votes that the previous daemon has saved.
+    pub(super) fn votes(&self) -> Option<VoteMemory> {
+        serde_json::from_slice(&std::fs::read(&self.votes).ok()?).ok()
+    }
+
+    pub(super) fn save_votes(&self, memory: Option<&VoteMemory>) {
+        let text = memory.and_then(|memory| serde_json::to_string(memory).ok());
+        replace_or_remove(&self.votes, text.as_deref());
     }
 
     /// Saves what this node leaves running, so that pcsd can warn a node that would give it up.
@@ -104,6 +115,14 @@ impl QuorumMemory {
                 None => std::fs::remove_file(path),
             };
         }
+    }
+}
+
+/// Writes `text`, or else removes the file. A missing file is safe, but an outdated one is not.
+fn replace_or_remove(path: &Path, text: Option<&str>) {
+    let options = exec::files::FileOptions::RUNTIME;
+    if text.is_none_or(|text| exec::files::replace(path, text.as_bytes(), options).is_err()) {
+        let _removed = std::fs::remove_file(path);
     }
 }
 

@@ -319,6 +319,7 @@ impl Daemon {
                 tracing::info!(target: exec::log::MEMBERSHIP, "the node daemon of {} has restarted", self.core.name_of(node));
                 self.io.network.peers().reconnect(node);
             }
+            GroupInput::KeepVotes(memory) => self.io.storage.save_votes(memory.as_ref()),
             GroupInput::SmallestQuorum(nodes) => self.step(Input::SmallestQuorum(nodes)),
             GroupInput::StartsAlone(value) => self.step(Input::StartsAlone(value)),
             GroupInput::EvenSplit(rule) => self.step(Input::EvenSplit(rule)),

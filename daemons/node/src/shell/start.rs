@@ -362,9 +362,15 @@ impl Links {
         let keys = ClusterKeys::new(keys.clone(), conf, me.id, key_requests);
         let (keyring, trust) = keys.credentials().map_err(|e| fatal(model::with_causes(&e)))?;
         let host_name: NodeName = host_name().into();
-        let heartbeats = Heartbeats::start(identity, conf.clone(), keyring, host_name.clone())
-            .await
-            .map_err(|e| fatal(model::with_causes(&e)))?;
+        let config = heartbeat::Config {
+            identity,
+            conf: conf.clone(),
+            keyring,
+            host_name: host_name.clone(),
+            votes: stored.quorum_memory.votes().filter(|_| is_restarting && stored.is_written()),
+        };
+        let heartbeats =
+            Heartbeats::start(config).await.map_err(|e| fatal(model::with_causes(&e)))?;
         let (peer_sender, peer_inputs) = mpsc::channel(INBOX_MAX);
         let hello = wire::peer::Hello {
             node: me.id.0,

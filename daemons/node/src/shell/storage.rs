@@ -122,6 +122,10 @@ impl Storage {
         self.tickets.save_leases(text);
     }
 
+    pub(super) fn save_votes(&self, memory: Option<&membership::core::VoteMemory>) {
+        self.quorum_memory.save_votes(memory);
+    }
+
     pub(super) fn save_met(&self, text: &str) {
         self.quorum_memory.save_met(text);
     }

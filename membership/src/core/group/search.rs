@@ -15,19 +15,6 @@ use super::Group;
 const SEARCH_MS_MIN: u64 = 1_000;
 
 impl Group {
-    /// Handles [`crate::core::Event::WasAlone`].
-    pub(super) fn resume_alone(&mut self) {
-        (self.was_alone, self.has_changes) = (true, true);
-        // A pair has only one view that can split, so its tie breaker follows from corosync.conf.
-        // The number 0 lets the claim of any other member prevail.
-        if self.conf.nodes.len() == 2 && self.history.last_quorate.is_none() {
-            self.history.last_quorate = Some((0, self.conf.nodes.keys().copied().collect()));
-        }
-        self.history.wait_for_all_satisfied = true;
-        // Lowered expected votes are not restored. Other nodes may have joined just before the
-        // restart, and could then have a majority of their own.
-    }
-
     /// Returns `true` if this node has just started and must keep waiting for peers before it forms
     /// a view alone.
     pub(super) fn is_waiting_for_peers(&self, now: Monotonic, members: usize) -> bool {
@@ -96,11 +83,10 @@ mod tests {
         net.run(1_000);
         net.crash(3 - id);
         net.run(13_000);
-        net.start(id, true);
+        net.resume(id);
         let voters = BTreeSet::from([NodeId(1), NodeId(2)]);
         let claim = LogClaim { met: voters.clone(), voters, ..LogClaim::default() };
         net.handle_event(id, Event::Log(Box::new(claim)));
-        net.handle_event(id, Event::Restarted);
         if was_alone {
             net.handle_event(id, Event::WasAlone);
         }
@@ -154,11 +140,11 @@ mod tests {
 
     #[test]
     fn only_the_node_of_a_pair_that_has_the_tie_breaker_resumes_with_it() {
-        for (id, was_alone, quorate) in [(1, true, true), (2, true, false), (1, false, false)] {
+        for (id, was_alone, quorate) in [(1, true, true), (2, true, false), (1, false, true)] {
             let auto_tie_breaker = Some(TieBreaker::Lowest);
             let rules = VoteRules { auto_tie_breaker, ..VoteRules::default() };
             let mut net = restarted(rules, id, was_alone);
-            net.run(if quorate { 1_100 } else { 12_100 });
+            net.run(if quorate && was_alone { 1_100 } else { 12_100 });
             assert_eq!(net.full_view(id).quorate, quorate, "node {id}");
         }
     }

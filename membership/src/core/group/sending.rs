@@ -28,7 +28,7 @@ impl Group {
             quorum_digest: Some(self.conf.quorum_digest),
             votes: self.own_votes(),
             expected_votes: self.history.expected,
-            quorate: self.quorum.quorate,
+            quorate: self.announces_quorum(),
             wait_for_all_satisfied: self.history.wait_for_all_satisfied,
             tie: self.history.tie(&self.conf.rules),
             installed: self.installed.as_ref().map(|installed| installed.stamp.clone()),

@@ -120,6 +120,14 @@ impl Net {
         self.hosts.insert(id, host);
     }
 
+    /// Restarts a node daemon that had quorum.
+    pub(super) fn resume(&mut self, id: u32) {
+        let memory = self.host(id).group.kept_votes.clone().flatten();
+        self.start(id, true);
+        memory.into_iter().for_each(|memory| self.host(id).group.restore_votes(memory));
+        self.handle_event(id, Event::Restarted);
+    }
+
     pub(super) fn start_all(&mut self) {
         let ids: Vec<u32> = self.conf.nodes.keys().map(|id| id.0).collect();
         for id in ids {

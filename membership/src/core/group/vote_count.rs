@@ -21,7 +21,7 @@ impl Group {
         let own = VoteClaim {
             votes: self.own_votes(),
             expected: self.history.expected,
-            quorate: self.quorum.quorate,
+            quorate: self.announces_quorum(),
             wait_for_all_satisfied: self.history.wait_for_all_satisfied,
             tie: self.history.tie(&self.conf.rules),
         };
@@ -99,7 +99,7 @@ impl Group {
     ) {
         self.collect_reports();
         let is_outdated = self.depends_on_outdated_settings();
-        let Some(installed) = &mut self.installed else { return };
+        let Some(installed) = &self.installed else { return };
         let (rules, votes, number) = (&self.conf.rules, self.conf.votes(), installed.stamp.number);
         let log = installed.ballot.share();
         let support = Support { device: installed.ballot.vote(), log };
@@ -107,7 +107,10 @@ impl Group {
         let removed = !self.removed_by.is_empty();
         self.quorum =
             Quorum { quorate: quorum.quorate && !removed && !is_outdated, removed, ..quorum };
+        self.keep_votes(out);
 
+        let Some(installed) = &mut self.installed else { return };
+        let rules = &self.conf.rules;
         let may_wait = installed.held_until.is_some_and(|until| now < until);
         if may_wait && !self.quorum.quorate && support.device.is_none() {
             let granted = Support { device: Some(DeviceVote::Granted), log };
