@@ -252,6 +252,16 @@ fn a_node_that_no_device_covers_is_a_problem_while_fencing_is_on() {
 }
 
 #[test]
+fn no_node_counts_as_unfenceable_before_there_is_a_dc() {
+    let cluster = with_device("n1");
+    for (dc, is_reported) in [(None, false), (cluster.info().dc, true)] {
+        let (problems, _) = cluster.judge(&LiveInfo { dc, ..cluster.info() });
+        let found = problems.iter().any(|problem| problem.kind == ProblemKind::NodeUnfenceable);
+        assert_eq!(found, is_reported, "{problems:#?}");
+    }
+}
+
+#[test]
 fn a_lost_node_whose_fencing_fails_is_one_incident() {
     let lost =
         Cluster { first: Some(LOST), history: started("a", DUMMY, 0), ..with_device("n1 n2") };
