@@ -52,7 +52,7 @@ pub(super) enum Refusal {
     NotWaiting,
     #[error("{0} is not a node of this cluster")]
     UnknownNode(String),
-    #[error("{0} is not lost: its heartbeats arrive")]
+    #[error("{0} is not lost: its heartbeats arrive. If it has just failed, try again in a moment")]
     Member(String),
     #[error("{0} is missing, too: name every node that is permanently lost, and start the others")]
     Unnamed(String),
