@@ -1,4 +1,4 @@
-//! Tests of two-node clusters with sbd, the built-in fence agents, and startup under systemd.
+//! Tests of clusters with sbd, the built-in fence agents, and startup under systemd.
 //!
 //! The watchdog is a regular file, so the sbd daemon itself shuts a host down. A real watchdog and
 //! systemd are covered by the separate test `kernels watchdog`.
@@ -12,6 +12,9 @@ use crate::world::{TestResult, World, ensure};
 pub(crate) const TESTS: &[Scenario] = &[
     scenario("a_pair_with_watchdogs_survives_the_orderly_stop_of_either_node", || {
         World::with_hosts(2, 1, orderly_stops)
+    }),
+    scenario("a_recovered_node_with_a_watchdog_prevails_over_the_nodes_with_a_newer_key", || {
+        World::with_hosts(3, 1, recovered_with_old_key)
     }),
     scenario("fence_devices_of_pacemakers_own_package_keep_working", || {
         World::with_hosts(2, 1, built_in_agents)
@@ -80,6 +83,68 @@ fn orderly_stops(world: &mut World) -> TestResult {
     world.wait("the reset of ser2", || Ok(!world.host(1).is_up()))?;
     world.wait_started_on(0, "one", 0)?;
     world.check_never_active_twice()
+}
+
+/// Lets ser3 miss a change of the key, and then continue alone.
+fn recover_left_out_node(world: &mut World) -> TestResult {
+    (0..3).try_for_each(|host| world.run_ok(host, "touch /var/lib/watchdog").map(drop))?;
+    world.cluster.set_up("mycluster")?;
+    world.run_ok(0, "pcs stonith sbd enable watchdog=/var/lib/watchdog SBD_WATCHDOG_TIMEOUT=8")?;
+    world.cluster.start_all()?;
+    world.run_ok(0, "pcs cluster enable --all")?;
+    world.start_resource("one")?;
+    all_are_guarded(world)?;
+    world.run_ok(2, "pcs cluster stop")?;
+    world.crash(2)?;
+    world.run_ok(0, "pcs cluster authkey corosync --skip-offline")?;
+    [0, 1].into_iter().try_for_each(|host| world.crash(host))?;
+    world.cluster.reboot(2)?;
+    world.until_output(2, "pcs status", &["pcs quorum recover"])?;
+    world.run_ok(2, "pcs quorum recover ser1 ser2 --yes")?;
+    world.wait_started_on(2, "one", 2)
+}
+
+/// Boots ser1 and ser2 while they cannot reach ser3, and waits until they serve.
+fn serve_without_third_host(world: &mut World) -> TestResult {
+    [0, 1].into_iter().try_for_each(|host| world.cluster.reboot(host))?;
+    world.wait_online(0, 2)?;
+    world.wait_started(0, "one").map(drop)
+}
+
+fn recovered_with_old_key(world: &mut World) -> TestResult {
+    recover_left_out_node(world)?;
+    world.host(2).kill(&World::role("node"))?;
+    world.run_ok(2, "truncate -s 0 /var/lib/watchdog")?;
+    world.until_output(2, "test -s /var/lib/watchdog && echo fed", &["fed"])?;
+    world.run_ok(2, "pcs resource meta one kept=ser3")?;
+    world.check_never_active_twice()?;
+
+    // Nodes that were given up and serve give way as soon as they reach the recovered node.
+    world.host(2).cut(0)?;
+    serve_without_third_host(world)?;
+    world.host(2).reconnect(0)?;
+    world.wait("the reset of ser1 and ser2", || {
+        Ok(!world.host(0).is_up() && !world.host(1).is_up())
+    })?;
+    world.wait_started_on(2, "one", 2)?;
+
+    // If it does not serve, they keep serving, and the key reaches it only by force.
+    world.run_ok(2, "pcs cluster stop --force")?;
+    world.host(2).cut(0)?;
+    serve_without_third_host(world)?;
+    world.run_ok(0, "pcs resource meta one kept=ser1 && pcs cluster cib /run/saved.xml")?;
+    world.host(2).reconnect(0)?;
+    let takeover = "'ser3' was told to continue without 'ser1', 'ser2'";
+    for command in ["sync", "corosync"] {
+        let command = format!("pcs cluster authkey {command}");
+        world.expect_failure(0, &command, &[takeover, "The key was not changed"])?;
+    }
+    world.expect_output(0, "pcs cluster authkey sync --force 2>&1", &[takeover])?;
+    world.run_ok(2, "pcs cluster start")?;
+    world.until_output(0, "pcs resource config one", &["kept=ser3"])?;
+    world.wait_online(0, 3)?;
+    world.run_ok(0, "pcs cluster cib-push /run/saved.xml --config")?;
+    world.until_output(2, "pcs resource config one", &["kept=ser1"])
 }
 
 /// A fence agent that records its action and the value of `SBD_DEVICE`.

@@ -48,6 +48,11 @@ impl HostState {
         self.newest.filter(|_| self.left_out.contains(&node)).unwrap_or(self.current)
     }
 
+    /// Returns `true` if the key with which `node` sends is the one that this host requires of it.
+    pub fn admits(&self, node: NodeId, state: &Self) -> bool {
+        self.key_required_of(node) == state.current
+    }
+
     /// Returns a value that is greater for a host whose key is more likely the cluster's.
     fn rank(&self) -> (bool, u64) {
         (self.is_quorate(), self.last_change.number)

@@ -1,6 +1,6 @@
 //! The `pcs cluster` commands for corosync.conf: `config show`, `corosync` and `authkey`.
 
-use admin::hosts::{Fields, new_key};
+use admin::hosts::{Fields, KeyOptions, new_key};
 use corosync_conf::Document;
 use pcs::cluster::config::{self, ConfigView};
 use pcs::cluster::protocol::Request;
@@ -195,15 +195,15 @@ pub(crate) fn show_file(context: &mut Context, words: &[String]) -> Cli {
 /// Runs `pcs cluster authkey corosync [FILE]`, which distributes a new cluster key to all nodes, and
 /// `pcs cluster authkey sync`, which distributes that of this node.
 pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
-    if matches!(words, [word] if word == "sync") {
-        context.supports(&["--request-timeout", "--skip-offline"])?;
-        let offline = hosts::offline(context);
-        return context.call(|session| session.sync_key(offline));
-    }
-    if words.first().is_none_or(|word| word != "corosync") {
+    let is_sync = matches!(words, [word] if word == "sync");
+    if !is_sync && words.first().is_none_or(|word| word != "corosync") {
         return usage("authkey");
     }
     context.supports(&["--force", "--request-timeout", "--skip-offline"])?;
+    let options = KeyOptions { offline: hosts::offline(context), force: context.force() };
+    if is_sync {
+        return context.call(|session| session.sync_key(options));
+    }
     let content = match words {
         [kind] if kind == "corosync" => new_key()?,
         [kind, file] if kind == "corosync" => {
@@ -211,8 +211,7 @@ pub(crate) fn authkey(context: &mut Context, words: &[String]) -> Cli {
         }
         _ => return usage("authkey"),
     };
-    let offline = hosts::offline(context);
-    context.call(|session| session.replace_key(content, offline))
+    context.call(|session| session.replace_key(content, options))
 }
 
 /// Reads a key file. A device such as /dev/urandom has no end, and is refused for its length.

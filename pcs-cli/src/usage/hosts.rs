@@ -22,7 +22,7 @@ pub(crate) const COMMANDS: &[Row] = &[
     ("cluster", "config", "[show] [--output-format=cmd|json|text] | update ... | uuid generate", "Show or change the settings in corosync.conf"),
     ("cluster", "corosync", "[<node>]", "Print corosync.conf of this host or of a node"),
     ("cluster", "authkey corosync", "[<file>] [--force] [--skip-offline]", "Replace the key for the cluster's traffic with a new one, or with the one in a file; the cluster may keep running"),
-    ("cluster", "authkey sync", "[--skip-offline]", "Send this node's cluster key to the nodes that have missed a change, and finish an interrupted change"),
+    ("cluster", "authkey sync", "[--force] [--skip-offline]", "Send this node's cluster key to the nodes that have missed a change, and finish an interrupted change"),
     ("cluster", "uidgid", "[--output-format=json|text]", "List the users and groups that may connect to the cluster, besides root and haclient"),
     ("cluster", "uidgid add", "[uid=<user>] [gid=<group>]", "Allow a user or a group to connect to the cluster"),
     ("cluster", "uidgid delete", "[uid=<user>] [gid=<group>]", "Revoke the access of a user or a group"),

@@ -9,10 +9,11 @@ use membership::heartbeat;
 use membership::key_change::{Change, HostState, Key, Keys, Refusal, Survey};
 use model::NodeId;
 use model::feature::Feature;
-use pcs::cluster::protocol::{FileKind, Request};
+use pcs::cluster::protocol::{FileKind, HostStatus, Request, StoredLog};
 
 use super::error::KEY_LENGTHS;
 use super::key_messages::{KeyChangeError, KeyProgress};
+use super::key_takeover::{KeyHolder, Takeover};
 use super::requests::names;
 use super::{
     Fields, HostFailure, HostProgress, HostsError, Offline, RemoteHost, fill_random, run, to_json,
@@ -23,6 +24,15 @@ impl From<KeyChangeError> for Error {
     fn from(error: KeyChangeError) -> Self {
         HostsError::from(error).into()
     }
+}
+
+/// The options of a key change.
+#[derive(Clone, Copy, Debug)]
+pub struct KeyOptions {
+    pub offline: Offline,
+    /// Whether a recovered node may get the key although its configuration then replaces the one that
+    /// is in use.
+    pub force: bool,
 }
 
 /// The nodes of corosync.conf, and those among them whose pcsd responds.
@@ -53,11 +63,11 @@ impl Nodes {
 
 impl Session {
     /// Replaces the cluster key on all nodes. A running cluster keeps running.
-    pub fn replace_key(&self, key: Vec<u8>, offline: Offline) -> Result {
+    pub fn replace_key(&self, key: Vec<u8>, options: KeyOptions) -> Result {
         if !KEY_LENGTHS.contains(&key.len()) {
             return Err(HostsError::KeyLength { length: key.len() }.into());
         }
-        let nodes = self.key_holders(offline)?;
+        let nodes = self.key_holders(options.offline)?;
         let (running, unknown) = self.running_nodes(&nodes.reached)?;
         if !unknown.is_empty() {
             return Err(HostsError::Requests(unknown).into());
@@ -66,17 +76,20 @@ impl Session {
             // Older versions support this, too.
             self.write_files(&nodes.reached, &[(FileKind::CorosyncAuthkey, key)])?;
         } else {
-            let change = Change::begin(&self.survey_keys(&nodes)?, Key(key), nonce()?);
-            self.change_key(&nodes, change.map_err(|refusal| nodes.explain(refusal))?)?;
+            let survey = self.survey_keys(&nodes)?;
+            let change = Change::begin(&survey, Key(key), nonce()?);
+            let change = change.map_err(|refusal| nodes.explain(refusal))?;
+            self.check_takeover(&nodes, &survey, options.force)?;
+            self.change_key(&nodes, change)?;
         }
         self.name_left_out(&nodes, true);
         Ok(())
     }
 
     /// Gives all nodes the newest key of this node, and so also finishes an interrupted change.
-    pub fn sync_key(&self, offline: Offline) -> Result {
+    pub fn sync_key(&self, options: KeyOptions) -> Result {
         let keys = self.local_keys()?;
-        let nodes = self.key_holders(offline)?;
+        let nodes = self.key_holders(options.offline)?;
         let survey = self.survey_keys(&nodes)?;
         // The rules need only the rank of this host, which is the same for all hosts in its state.
         let own = keys.state(None);
@@ -87,6 +100,7 @@ impl Session {
         let (source, _) = source.ok_or(KeyChangeError::NoLocalNode)?;
         let change = Change::sync(&survey, *source, &keys, nonce()?);
         let change = change.map_err(|refusal| nodes.explain(refusal))?;
+        self.check_takeover(&nodes, &survey, options.force)?;
         // A repetition after a failure would no longer see the interrupted change.
         if change.abandons_key(&survey) {
             self.notify(HostProgress::Key(KeyProgress::Abandoned));
@@ -138,6 +152,33 @@ impl Session {
             }
         }
         if failures.is_empty() { Ok(survey) } else { Err(HostsError::Requests(failures).into()) }
+    }
+
+    /// Fails, or warns with `force`, if one key for all hosts could let a recovered node replace the
+    /// configuration that is in use.
+    fn check_takeover(&self, nodes: &Nodes, survey: &Survey, force: bool) -> Result {
+        let host = self.host();
+        let fields = ["log", "in_service"].map(|flag| (flag, "1".to_owned())).to_vec();
+        let mut responses =
+            host.request_all(&nodes.reached, Request::Status, &fields, host.timeout())?;
+        let mut hosts = Vec::new();
+        for (id, name) in &nodes.names {
+            let Some((keys, response)) = survey.hosts.get(id).zip(responses.remove(name)) else {
+                continue;
+            };
+            let status: HostStatus = HostFailure::parse(name, response)
+                .map_err(|failure| HostsError::Requests(vec![failure]))?;
+            let (log, serves) = (status.log.unwrap_or(StoredLog::Unknown), status.in_service);
+            hosts.push(KeyHolder { id: *id, name, keys, log, serves });
+        }
+        match Takeover::find(&hosts) {
+            Some(takeover) if force => {
+                self.notify(HostProgress::Key(KeyProgress::Takeover(takeover)));
+            }
+            Some(takeover) => return Err(KeyChangeError::Takeover(takeover).into()),
+            None => {}
+        }
+        Ok(())
     }
 
     fn change_key(&self, nodes: &Nodes, mut change: Change) -> Result {

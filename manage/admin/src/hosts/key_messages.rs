@@ -7,6 +7,7 @@ use membership::key_change::Phase;
 use pcs::text::quoted;
 
 use super::HostFailure;
+use super::key_takeover::Takeover;
 
 /// The command that gives all nodes the key of the node where it is typed.
 const SYNC: &str = "pcs cluster authkey sync";
@@ -43,6 +44,8 @@ pub enum KeyChangeError {
     Outdated { nodes: Vec<String> },
     #[error("This node does not have the current key. Run '{SYNC}' on '{node}'")]
     NewerKeyOn { node: String },
+    #[error("{0}. The key was not changed. {advice}", advice = .0.advice())]
+    Takeover(Takeover),
     #[error("This host is not a node of the cluster, or its pcsd does not respond")]
     NoLocalNode,
     /// A host has failed a step.
@@ -60,13 +63,22 @@ pub enum KeyChangeError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyProgress {
     /// All `hosts` have confirmed a phase.
-    Confirmed { phase: Phase, hosts: Vec<String> },
+    Confirmed {
+        phase: Phase,
+        hosts: Vec<String>,
+    },
     /// The node was not reached. `is_new` is `true` if it cannot have the key.
-    LeftOut { node: String, is_new: bool },
+    LeftOut {
+        node: String,
+        is_new: bool,
+    },
+    Takeover(Takeover),
     /// The hosts will use an earlier key than that of the last change.
     Abandoned,
     /// The hosts use one key, and still accept the old ones for the sake of the `absent` nodes.
-    OldKeysKept { absent: Vec<String> },
+    OldKeysKept {
+        absent: Vec<String>,
+    },
 }
 
 impl fmt::Display for KeyProgress {
@@ -89,6 +101,7 @@ impl fmt::Display for KeyProgress {
                      back, run '{SYNC}' here"
                 )
             }
+            Self::Takeover(takeover) => write!(f, "Warning: {takeover}"),
             Self::Abandoned => f.write_str(
                 "Warning: the key of the last change will not be used, and all nodes return to \
                  the earlier key. To replace it, run 'pcs cluster authkey corosync' again",

@@ -20,6 +20,7 @@ mod failure;
 mod files;
 mod joining;
 mod key_messages;
+mod key_takeover;
 mod links;
 mod lockspace_error;
 mod lockspaces;
@@ -41,6 +42,7 @@ pub use auth::AuthRequest;
 pub use auth_error::{AuthError, AuthFailure};
 pub use client::hosts::node_names;
 pub use client::peers::{Fields, PcsdError, RemoteHost};
+pub use cluster_key::KeyOptions;
 pub use conf::ConfChange;
 pub use device::{
     DeviceChange, DeviceCredentials, DeviceError, DeviceProgress, check_device, device_certificate,
@@ -55,6 +57,7 @@ pub use failure::{
 };
 pub use joining::JoinedNode;
 pub use key_messages::{KeyChangeError, KeyProgress};
+pub use key_takeover::Takeover;
 pub use lockspace_error::LockspaceError;
 pub use nodes::{AddNodeRequest, NodeRemoval, RemoveNodesRequest};
 pub use progress::HostProgress;

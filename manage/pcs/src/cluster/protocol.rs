@@ -291,6 +291,17 @@ pub enum StoredLog {
     Unknown,
 }
 
+impl StoredLog {
+    /// Returns the generation of the log's last promotion, or `None` if it is unknown.
+    pub fn last_promotion(self) -> Option<u64> {
+        match self {
+            Self::Idle { last_promotion } => Some(last_promotion),
+            Self::InUse { last_promotion, is_read } => is_read.then_some(last_promotion),
+            Self::Unknown => None,
+        }
+    }
+}
+
 /// The cluster daemons that are running on a host.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RunningDaemons {
