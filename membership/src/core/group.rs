@@ -236,6 +236,7 @@ impl Group {
             (self.has_news, self.gathers_until) = (false, now + self.gathering_ms());
             self.announce_smallest_quorum(out);
             self.compare_quorum_settings();
+            self.limit_restored_votes();
             self.bar_lost_suspects(now);
             self.give_way_after_pause(now);
             // Repeat the agreement step, because adopting one membership may make the next one

@@ -5,7 +5,7 @@
 //! daemon acts on a view. It can lack the last view, like that of a member whose packets were lost.
 
 use super::super::event::Effect;
-use super::super::quorum::{VoteMemory, configured_votes};
+use super::super::quorum::{VoteHistory, VoteMemory, configured_votes};
 use super::Group;
 
 impl Group {
@@ -27,6 +27,20 @@ impl Group {
         // A reload of the changed file would have done the same.
         if configured != memory.configured {
             history.set_expected(configured);
+        }
+    }
+
+    /// Forgets the restored votes if the first view may have a node that the last one lacked. That view
+    /// can precede this node's log claim, which alone shows that the former members may have quorum.
+    pub(super) fn limit_restored_votes(&mut self) {
+        let former = self.history.last_quorate.as_ref().filter(|_| self.installed.is_none());
+        let Some((_, former)) = former.filter(|(_, members)| members.len() > 1) else { return };
+        if self.contacts().any(|(node, _)| !former.contains(&node)) {
+            self.history = VoteHistory {
+                wait_for_all_satisfied: self.history.wait_for_all_satisfied,
+                is_resuming: self.history.is_resuming,
+                ..VoteHistory::new(self.configured_votes())
+            };
         }
     }
 
@@ -146,6 +160,21 @@ mod tests {
         let mut net = recovered(3);
         net.conf = Net::new(4, 1, VoteRules::default(), 7).conf;
         assert!(!has_quorum_after_restart(&mut net, 3, &[3]));
+    }
+
+    #[test]
+    fn a_restarted_member_does_not_bring_lowered_votes_to_a_lost_node() {
+        let rules = VoteRules { last_man_standing_ms: Some(1_000), ..VoteRules::default() };
+        let mut net = Net::new(4, 1, rules, 7);
+        net.start_all();
+        net.run(2_000);
+        net.crash(4);
+        net.run(4_000);
+        [1, 2].into_iter().for_each(|id| net.crash(id));
+        net.start(4, true);
+        set_voters(&mut net, 4, &[1, 2, 3, 4]);
+        assert!(!has_quorum_after_restart(&mut net, 3, &[]));
+        assert!(net.view(4) == [3, 4] && !net.full_view(4).quorate);
     }
 
     #[test]
