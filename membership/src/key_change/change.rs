@@ -48,9 +48,11 @@ impl HostState {
         self.newest.filter(|_| self.left_out.contains(&node)).unwrap_or(self.current)
     }
 
-    /// Returns `true` if the key with which `node` sends is the one that this host requires of it.
+    /// Returns `true` if `node` can join this host: it has the required key, or takes part in the same
+    /// change.
     pub fn admits(&self, node: NodeId, state: &Self) -> bool {
         self.key_required_of(node) == state.current
+            || (self.is_changing && state.is_changing && self.last_change == state.last_change)
     }
 
     /// Returns a value that is greater for a host whose key is more likely the cluster's.

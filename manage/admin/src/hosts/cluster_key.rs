@@ -157,6 +157,11 @@ impl Session {
     /// Fails, or warns with `force`, if one key for all hosts could let a recovered node replace the
     /// configuration that is in use.
     fn check_takeover(&self, nodes: &Nodes, survey: &Survey, force: bool) -> Result {
+        let admits_all =
+            |own: &HostState| survey.hosts.iter().all(|(node, other)| own.admits(*node, other));
+        if survey.hosts.values().all(admits_all) {
+            return Ok(());
+        }
         let host = self.host();
         let fields = ["log", "in_service"].map(|flag| (flag, "1".to_owned())).to_vec();
         let mut responses =
@@ -166,9 +171,11 @@ impl Session {
             let Some((keys, response)) = survey.hosts.get(id).zip(responses.remove(name)) else {
                 continue;
             };
-            let status: HostStatus = HostFailure::parse(name, response)
-                .map_err(|failure| HostsError::Requests(vec![failure]))?;
-            let (log, serves) = (status.log.unwrap_or(StoredLog::Unknown), status.in_service);
+            let status: Option<HostStatus> = HostFailure::parse(name, response).ok();
+            let unread = StoredLog::InUse { last_promotion: 0, is_read: false };
+            let (log, serves) = status.map_or((unread, keys.is_quorate()), |status| {
+                (status.log.unwrap_or(unread), status.in_service)
+            });
             hosts.push(KeyHolder { id: *id, name, keys, log, serves });
         }
         match Takeover::find(&hosts) {

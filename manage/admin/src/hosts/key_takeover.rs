@@ -22,7 +22,7 @@ pub(super) struct KeyHolder<'a> {
 pub struct Takeover {
     node: String,
     serving: Vec<String>,
-    /// `false` if the log of `node` could not be read in time.
+    /// `false` if the log of one side could not be read in time.
     is_certain: bool,
 }
 
@@ -34,8 +34,8 @@ impl Takeover {
                 hosts.iter().partition(|other| host.keys.admits(other.id, other.keys));
             let serving = || admitted.iter().filter(|other| other.serves);
             // A member that is still copying the log reports no promotion.
-            let own = serving().filter_map(|other| other.log.last_promotion()).max().unwrap_or(0);
-            let is_later = |other: &&&KeyHolder<'_>| other.log.last_promotion() > Some(own);
+            let own = serving().filter_map(|other| other.log.last_promotion()).max();
+            let is_later = |other: &&&KeyHolder<'_>| other.log.last_promotion() > own.or(Some(0));
             let is_unread = |other: &&&KeyHolder<'_>| {
                 matches!(other.log, StoredLog::InUse { is_read: false, .. })
             };
@@ -43,7 +43,7 @@ impl Takeover {
             Some(Self {
                 node: later.or_else(|| outside.iter().find(is_unread))?.name.to_owned(),
                 serving: serving().map(|other| other.name.to_owned()).collect(),
-                is_certain: later.is_some(),
+                is_certain: later.is_some() && own.is_some(),
             })
         })
     }
@@ -65,7 +65,10 @@ impl fmt::Display for Takeover {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (node, serving) = (&self.node, quoted(&self.serving));
         if !self.is_certain {
-            write!(f, "The configuration of '{node}' could not be read, and it is possible that ")?;
+            write!(
+                f,
+                "A node has not reported its configuration in time, so it is possible that "
+            )?;
         }
         write!(
             f,
@@ -112,6 +115,7 @@ mod tests {
             ([serving, serving, (2, StoredLog::Unknown, false)], None),
             ([serving, serving, (1, running(9), false)], None),
             ([serving, (1, running(0), true), (2, running(5), false)], None),
+            ([(1, unread, true), (1, unread, true), (2, running(5), false)], Some(false)),
             ([waiting, waiting, (2, running(9), true)], None),
         ] {
             assert_eq!(find(hosts), expected.map(|flag| ("c".to_owned(), flag)), "{hosts:?}");
