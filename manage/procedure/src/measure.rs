@@ -157,7 +157,8 @@ impl StepEvents {
         let services = services::all(cluster.status());
         let power_loss = self.power_loss(cluster, (task, baseline));
         let outage = |service: &Service| {
-            let all = self.outages(service, power_loss, cluster.time.0);
+            let was_present = service.parts.is_subset(&baseline.present);
+            let all = self.outages(service, power_loss, was_present, cluster.time.0);
             let (outage_ms, is_repeated) = (*all.iter().max()?, all.len() > 1);
             let is_unfinished = !is_done && !service.is_whole;
             Some(Outage { service: service.id.clone(), outage_ms, is_repeated, is_unfinished })
@@ -220,7 +221,13 @@ impl StepEvents {
     }
 
     /// Returns the length of each period during which a part of a service was down.
-    fn outages(&self, service: &Service, power_loss: Option<i64>, now: i64) -> Vec<u64> {
+    fn outages(
+        &self,
+        service: &Service,
+        power_loss: Option<i64>,
+        was_present: bool,
+        now: i64,
+    ) -> Vec<u64> {
         let [down, up] = service.outage_actions();
         let mut spans: Vec<(i64, i64)> = Vec::new();
         let mut open: BTreeMap<String, i64> = BTreeMap::new();
@@ -239,7 +246,9 @@ impl StepEvents {
             }
         }
         if !service.is_whole {
-            spans.extend(open.into_values().map(|begin| (begin, now)));
+            // A service that is down without a stop was lost with its node.
+            let lost = power_loss.filter(|_| was_present && open.is_empty());
+            spans.extend(open.into_values().chain(lost).map(|begin| (begin, now)));
         }
         spans.sort_unstable();
         let mut merged: Vec<(i64, i64)> = Vec::new();
@@ -309,7 +318,14 @@ mod tests {
 
     /// Measures a step with events at these times after its beginning. The first event is older.
     fn measure(task: &Task, events: &[(i64, Value)]) -> StepResult {
-        let mut cluster = TestCluster::new(2, &["web"], "");
+        measure_in(TestCluster::new(2, &["web"], ""), (task, true), events)
+    }
+
+    fn measure_in(
+        mut cluster: TestCluster,
+        (task, is_done): (&Task, bool),
+        events: &[(i64, Value)],
+    ) -> StepResult {
         cluster.info.membership.token_ms = 1_000;
         let older = (9_000, operation("start", "n1", 19_000));
         let event = |(number, (ms, what)): (u64, &(i64, Value))| {
@@ -325,10 +341,10 @@ mod tests {
             time: Time::from_unix_ms(BEGIN),
             last_events: last_numbers(&events[..1]),
             boots: BTreeMap::new(),
-            present: BTreeSet::new(),
+            present: ["web".to_owned()].into(),
             operations: [planned("stop", "n1"), planned("start", "n2")].into(),
         };
-        StepEvents::since(&baseline, &events).result(&cluster.view(), (task, &baseline), true)
+        StepEvents::since(&baseline, &events).result(&cluster.view(), (task, &baseline), is_done)
     }
 
     fn outage(result: &StepResult) -> (u64, bool) {
@@ -361,6 +377,16 @@ mod tests {
         assert_eq!(outage(&measure(&task, &[lost, fenced.clone(), start.clone()])).0, 2_500);
         assert_eq!(outage(&measure(&task, &[fenced, start.clone()])).0, 1_000);
         assert_eq!(outage(&measure(&task, &[start])).0, 4_000);
+    }
+
+    #[test]
+    fn a_service_that_is_still_starting_after_a_loss_is_down_until_the_end_of_the_step() {
+        let mut cluster = TestCluster::new(2, &["web"], "");
+        cluster.make_pending("start");
+        let task = Task::Restart { node: "n2".to_owned() };
+        let lost = (2_500, json!({"kind": "lost", "node": "n2", "orderly": false}));
+        let result = measure_in(cluster, (&task, false), &[lost]);
+        assert_eq!((outage(&result).0, result.outages[0].is_unfinished), (8_500, true));
     }
 
     #[test]

@@ -17,7 +17,7 @@ pub(crate) struct Service {
     pub(crate) parts: BTreeSet<String>,
     /// The nodes on which it is active, or promoted if it is promotable.
     pub(crate) nodes: Vec<String>,
-    /// `true` if it has a node, and no member of a group is stopped.
+    /// `true` if it has a node, no member of a group is stopped, and its only place is not still starting.
     pub(crate) is_whole: bool,
     /// `true` if it has one place, so that a move interrupts it.
     pub(crate) is_single: bool,
@@ -71,7 +71,11 @@ pub(crate) fn all(status: &Status) -> Vec<Service> {
             }
         };
         let is_single = nodes.len() == 1 && (has_roles || top.instances_max <= 1);
-        let is_whole = !nodes.is_empty() && (top.kind != ResourceKind::Group || top.fully_active);
+        let up = if has_roles { "promote" } else { "start" };
+        let is_starting = leaves(top).iter().any(|leaf| leaf.pending.as_deref() == Some(up));
+        let is_whole = !nodes.is_empty()
+            && (top.kind != ResourceKind::Group || top.fully_active)
+            && !(is_single && is_starting);
         let is_movable = is_single && top.managed && !(is_bundle && has_roles);
         let id = top.id.clone();
         (!parts.is_empty()).then_some(Service {

@@ -110,6 +110,18 @@ impl TestCluster {
         simulation::execute(TransitionGraph::from_xml(&graph).unwrap(), &mut self.cib, &[], &known);
     }
 
+    /// Turns the recorded results of `action` into operations that have not ended.
+    pub(crate) fn make_pending(&mut self, action: &str) {
+        fn visit(element: &mut Element, action: &str) {
+            if element.get("operation") == Some(action) {
+                element.set("op-status", "-1");
+                element.set("rc-code", "193");
+            }
+            element.children_mut().for_each(|child| visit(child, action));
+        }
+        visit(&mut self.cib, action);
+    }
+
     pub(crate) fn view(&self) -> Cluster {
         let Self { cib, info, indispensable } = self.clone();
         Cluster::new(cib, info, indispensable, (NOW, pengine::Options::default()))

@@ -203,7 +203,8 @@ impl Ledger {
         let run = self.runs.last_mut().filter(|_| is_current).ok_or(Refusal::Outdated)?;
         if let Some((step, result)) = run.plan.steps.get_mut(run.position.step).zip(advance.result)
         {
-            step.result = Some(result);
+            let earlier = step.result.take().unwrap_or_default();
+            step.result.insert(result).include_outages(earlier);
         }
         run.plan.settings.checker.take_if(|_| advance.ends_checks);
         run.end_time = (!advance.state.is_active()).then(|| run.end_time.unwrap_or(time));
@@ -229,7 +230,8 @@ impl Run {
             return Err(Refusal::Outdated);
         }
         for (old, new) in remaining.iter_mut().zip(plan.steps) {
-            (old.expected, old.result) = (new.expected, None);
+            old.expected = new.expected;
+            old.result.iter_mut().for_each(|result| result.findings.clear());
         }
         let Position { step, attempt, holds, replicas, .. } = std::mem::take(&mut self.position);
         let attempt = attempt.saturating_add(1);
@@ -264,7 +266,7 @@ impl Run {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Settings, Step, Task};
+    use super::super::{Outage, Settings, Step, Task};
     use super::*;
 
     fn plan(kind: Kind, nodes: &[&str]) -> Plan {
@@ -340,6 +342,30 @@ mod tests {
             ledger.runs[0].position.phase
         };
         assert_eq!([phase(false), phase(true)], [Phase::Hook, Phase::Undo]);
+    }
+
+    #[test]
+    fn a_resumed_step_keeps_the_outages_of_its_first_attempt_but_not_the_findings() {
+        let end_attempt = |ledger: &mut Ledger, outages: &[(&str, u64)], findings| {
+            let outage = |(service, outage_ms): &(&str, u64)| Outage {
+                service: (*service).to_owned(),
+                outage_ms: *outage_ms,
+                is_repeated: false,
+                is_unfinished: false,
+            };
+            let Request::Advance { mut advance } = stop(ledger.revision, None) else { panic!() };
+            advance.position.step = 0;
+            let outages = outages.iter().map(outage).collect();
+            advance.result = Some(StepResult { outages, findings, ..StepResult::default() });
+            apply(ledger, Request::Advance { advance }).unwrap();
+        };
+        let mut ledger = begun();
+        end_attempt(&mut ledger, &[("db", 900), ("web", 50)], vec![Finding::HoldRemoved]);
+        let plan = plan(Kind::RollingRestart, &["a", "b"]);
+        apply(&mut ledger, Request::Resume { number: 1, plan }).unwrap();
+        assert_eq!(ledger.runs[0].findings().count(), 0);
+        end_attempt(&mut ledger, &[("web", 70)], Vec::new());
+        assert_eq!(ledger.runs[0].longest_outages(), [("db", (900, 1)), ("web", (70, 1))].into());
     }
 
     #[test]

@@ -134,7 +134,7 @@ pub struct Step {
     pub expected: Vec<Estimate>,
     /// The abilities that are proved once this step and all before it have succeeded.
     pub proves: Vec<Proved>,
-    /// The result of the last attempt. `None` in a plan, and until the step has ended.
+    /// The result of the last attempt, with the longest outages of all attempts. `None` in a plan, and until the step has ended.
     pub result: Option<StepResult>,
 }
 
@@ -163,6 +163,21 @@ pub struct StepResult {
     pub fencing_ms: Option<u64>,
     /// The findings of the step.
     pub findings: Vec<Finding>,
+}
+
+impl StepResult {
+    /// Adds the outages of an `earlier` attempt of the same step.
+    pub(super) fn include_outages(&mut self, earlier: Self) {
+        self.client_outage_ms = self.client_outage_ms.max(earlier.client_outage_ms);
+        for outage in earlier.outages {
+            match self.outages.iter_mut().find(|own| own.service == outage.service) {
+                Some(own) => {
+                    (own.outage_ms, own.is_repeated) = (own.outage_ms.max(outage.outage_ms), true);
+                }
+                None => self.outages.push(Outage { is_unfinished: false, ..outage }),
+            }
+        }
+    }
 }
 
 /// The steps of a run that has not begun.

@@ -137,8 +137,8 @@ fn steps(run: &Run) -> Html {
                 th scope="row" { (index + 1) ". " (step.task.title(&run.plan.settings)) }
                 td { (state.label(word)) }
                 td.grow {
-                    @if let Some(result) = &step.result { (result.summary()) }
-                    @else if state == State::Changing { (run.activity()) }
+                    @if state == State::Changing { (run.activity()) }
+                    @else if let Some(result) = &step.result { (result.summary()) }
                     @else { span.secondary { "plan: " (step.expectation()) } }
                 }
             }
