@@ -73,7 +73,8 @@ impl fmt::Display for Takeover {
         write!(
             f,
             "'{node}' was told to continue without {serving}, where the cluster is in service. Its \
-             configuration then replaces the one in use when it joins, and resources may restart"
+             configuration then replaces the one in use when it joins, and all resources there stop \
+             and are placed anew"
         )
     }
 }
