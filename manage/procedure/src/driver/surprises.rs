@@ -9,20 +9,22 @@ use crate::services;
 
 impl Poll<'_> {
     /// Handles a configuration whose holds differ from the record. A hold is added only in the phase
-    /// that needs it first. If it is missing later, a user has removed it, and it stays removed.
+    /// that needs it first, and not after an incident. If it is missing later, a user has removed it,
+    /// and it stays removed.
     pub(super) fn reconcile_holds(&self) -> Effect {
         let (position, present) = (&self.run.position, Holds::read(&self.facts.cluster.cib));
         let Holds { pin, standby } = &position.holds;
         let lacks_pin = pin.is_some() && *pin != present.pin && position.phase != Phase::Undo;
         let lacks_standby = standby.is_some() && *standby != present.standby;
         let may_add = position.phase == Phase::Move && self.run.state == State::Running;
-        if may_add || !(lacks_pin || lacks_standby) {
+        let incident = self.incident().filter(|_| may_add);
+        if (may_add && incident.is_none()) || !(lacks_pin || lacks_standby) {
             return Effect::Hold(position.holds.clone());
         }
         self.record(|advance| {
             advance.position.holds = Holds::default();
             if !self.is_ending() {
-                self.note(advance, Finding::HoldRemoved);
+                self.note(advance, incident.unwrap_or(Finding::HoldRemoved));
             }
         })
     }

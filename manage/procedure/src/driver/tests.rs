@@ -159,6 +159,18 @@ fn a_step_makes_each_request_once() {
 }
 
 #[test]
+fn a_node_is_not_emptied_once_another_one_is_lost() {
+    let mut bench = Bench::new(restart());
+    bench.reach(Phase::Move);
+    bench.set_running("n3", false);
+    for _ in 0..20 {
+        assert!(!matches!(bench.poll(), Some(Effect::Hold(_))));
+    }
+    bench.finish();
+    assert_eq!(bench.run().surprise, Some(Finding::NodeLost { node: "n3".to_owned() }));
+}
+
+#[test]
 fn an_abort_in_any_phase_restores_the_node_and_the_configuration() {
     use Phase::{Check, Hook, Move, Reboot, Return, Start, Stop, Verify};
     for phase in [Check, Move, Hook, Stop, Reboot, Start, Return, Verify] {
