@@ -305,7 +305,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::testing::TestCluster;
+    use crate::testing::{TestCluster, location};
 
     /// The beginning of the step, ten seconds before the time of a [`TestCluster`].
     const BEGIN: i64 = 1_767_225_590_000;
@@ -380,13 +380,17 @@ mod tests {
     }
 
     #[test]
-    fn a_service_that_is_still_starting_after_a_loss_is_down_until_the_end_of_the_step() {
-        let mut cluster = TestCluster::new(2, &["web"], "");
-        cluster.make_pending("start");
-        let task = Task::Restart { node: "n2".to_owned() };
-        let lost = (2_500, json!({"kind": "lost", "node": "n2", "orderly": false}));
-        let result = measure_in(cluster, (&task, false), &[lost]);
-        assert_eq!((outage(&result).0, result.outages[0].is_unfinished), (8_500, true));
+    fn a_lost_service_is_down_while_it_awaits_the_fencing_or_its_start() {
+        let mut unfenced = TestCluster::new(3, &["web"], &location("web", "n2", "500"));
+        let mut starting = unfenced.clone();
+        unfenced.lose("n2");
+        starting.make_pending("start");
+        for cluster in [unfenced, starting] {
+            let task = Task::Restart { node: "n3".to_owned() };
+            let lost = (2_500, json!({"kind": "lost", "node": "n2", "orderly": false}));
+            let result = measure_in(cluster, (&task, false), &[lost]);
+            assert_eq!((outage(&result).0, result.outages[0].is_unfinished), (8_500, true));
+        }
     }
 
     #[test]

@@ -17,7 +17,8 @@ pub(crate) struct Service {
     pub(crate) parts: BTreeSet<String>,
     /// The nodes on which it is active, or promoted if it is promotable.
     pub(crate) nodes: Vec<String>,
-    /// `true` if it has a node, no member of a group is stopped, and its only place is not still starting.
+    /// `true` if it has a node, no member of a group is stopped, and its only place is neither still
+    /// starting nor lost.
     pub(crate) is_whole: bool,
     /// `true` if it has one place, so that a move interrupts it.
     pub(crate) is_single: bool,
@@ -72,10 +73,12 @@ pub(crate) fn all(status: &Status) -> Vec<Service> {
         };
         let is_single = nodes.len() == 1 && (has_roles || top.instances_max <= 1);
         let up = if has_roles { "promote" } else { "start" };
-        let is_starting = leaves(top).iter().any(|leaf| leaf.pending.as_deref() == Some(up));
+        let is_down = |leaf: &&ResourceStatus| {
+            leaf.pending.as_deref() == Some(up) || (leaf.unclean && leaf.nodes == nodes)
+        };
         let is_whole = !nodes.is_empty()
             && (top.kind != ResourceKind::Group || top.fully_active)
-            && !(is_single && is_starting);
+            && !(is_single && leaves(top).iter().any(is_down));
         let is_movable = is_single && top.managed && !(is_bundle && has_roles);
         let id = top.id.clone();
         (!parts.is_empty()).then_some(Service {

@@ -110,6 +110,14 @@ impl TestCluster {
         simulation::execute(TransitionGraph::from_xml(&graph).unwrap(), &mut self.cib, &[], &known);
     }
 
+    /// Lets a node fail. It is not fenced yet.
+    pub(crate) fn lose(&mut self, name: &str) {
+        let node = self.info.nodes.iter_mut().find(|node| node.name == name).unwrap();
+        node.member = false;
+        let state = simulation::node_state(&mut self.cib, name, Some(&node.id.to_string()));
+        simulation::set_lost(state);
+    }
+
     /// Turns the recorded results of `action` into operations that have not ended.
     pub(crate) fn make_pending(&mut self, action: &str) {
         fn visit(element: &mut Element, action: &str) {

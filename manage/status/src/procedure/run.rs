@@ -120,7 +120,7 @@ pub struct Outage {
     /// `true` if the step had further, shorter outages of the service.
     #[serde(default)]
     pub is_repeated: bool,
-    /// `true` if the service was still down when the step ended.
+    /// `true` if the service was still down when an attempt of the step ended.
     #[serde(default)]
     pub is_unfinished: bool,
 }
@@ -173,8 +173,9 @@ impl StepResult {
             match self.outages.iter_mut().find(|own| own.service == outage.service) {
                 Some(own) => {
                     (own.outage_ms, own.is_repeated) = (own.outage_ms.max(outage.outage_ms), true);
+                    own.is_unfinished |= outage.is_unfinished;
                 }
-                None => self.outages.push(Outage { is_unfinished: false, ..outage }),
+                None => self.outages.push(outage),
             }
         }
     }
