@@ -30,8 +30,7 @@ impl From<KeyChangeError> for Error {
 #[derive(Clone, Copy, Debug)]
 pub struct KeyOptions {
     pub offline: Offline,
-    /// Whether a recovered node may get the key although its configuration then replaces the one that
-    /// is in use.
+    /// `true` to proceed even if a recovered node will replace the configuration in use.
     pub force: bool,
 }
 

@@ -7,7 +7,7 @@ use model::NodeId;
 use pcs::cluster::protocol::StoredLog;
 use pcs::text::quoted;
 
-/// What the pcsd of one node has reported before a change of the key.
+/// The state of one node before a change of the key, as reported by its pcsd.
 pub(super) struct KeyHolder<'a> {
     pub(super) id: NodeId,
     pub(super) name: &'a str,
@@ -27,7 +27,7 @@ pub struct Takeover {
 }
 
 impl Takeover {
-    /// Returns a node that only its key keeps from joining nodes with an earlier promotion.
+    /// Finds a node that has another key than the serving nodes, and a later or unknown promotion.
     pub(super) fn find(hosts: &[KeyHolder<'_>]) -> Option<Self> {
         hosts.iter().filter(|host| host.serves).find_map(|host| {
             let (admitted, outside): (Vec<_>, Vec<_>) =

@@ -30,8 +30,11 @@ impl Group {
         }
     }
 
-    /// Forgets the restored votes if the first view may have a node that the last one lacked. That view
-    /// can precede this node's log claim, which alone shows that the former members may have quorum.
+    /// Discards the restored votes if this node hears a node that was not in its last quorate view.
+    ///
+    /// The first view can form before the log is read, and the log then cannot deny it quorum. With
+    /// restored votes, both that view and the former members could have quorum. A node that was alone
+    /// has no former members, so it keeps its votes.
     pub(super) fn limit_restored_votes(&mut self) {
         let former = self.history.last_quorate.as_ref().filter(|_| self.installed.is_none());
         let Some((_, former)) = former.filter(|(_, members)| members.len() > 1) else { return };
