@@ -198,6 +198,11 @@ impl Entry {
         observer.is_none_or(|seen| seen.is_whole || seen.members.iter().any(|one| one == node))
     }
 
+    /// Returns `false` if the recorder of `other` was not in the partition that recorded this event.
+    pub(super) fn sees(&self, other: &Self) -> bool {
+        other.recorder().is_none_or(|name| self.is_seen_by(name))
+    }
+
     /// Returns `false` if the event was recorded without quorum.
     pub(super) fn has_quorum(&self) -> bool {
         self.observer.as_ref().is_none_or(|observer| observer.quorate)

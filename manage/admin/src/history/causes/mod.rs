@@ -171,6 +171,12 @@ impl<'a> Tracer<'a> {
             None => own,
         };
         let Some(last) = work.last else { return work };
+        if predecessor.is_some() && !last.entry.sees(plan.entry) && !plan.entry.sees(last.entry) {
+            // The two sides of a split work independently, and each has lost the other.
+            let mut work = Work::default();
+            work.triggers.note_unknown();
+            return work;
+        }
         if is_takeover && !(last.entry.has_quorum() && plan.entry.has_quorum()) {
             return Work::default();
         }

@@ -162,6 +162,21 @@ fn a_new_dc_continues_the_work_of_a_lost_one() {
 }
 
 #[test]
+fn one_side_of_a_split_does_not_continue_the_work_of_the_other() {
+    let side = |by: u32, other: &str| {
+        let own = ALL[usize::try_from(by).unwrap() - 1];
+        let (fence, start) = (format!("fence {other}"), format!("start web on {own}"));
+        let actions = [fence.as_str(), &start, "notify db on far"];
+        [lost(other), took_over(own, true), plan(NEW_DC, &actions)]
+            .map(|event| seen(event, by, &[own], true))
+    };
+    let mut events = vec![seen(operation("start", "web", "ser2", 0), 1, &ALL[..2], true)];
+    events.extend(side(2, "ser1").into_iter().chain(side(1, "ser2")));
+    assert_eq!(cause_after(events.clone(), "start web on ser1").unwrap(), "ser2 was lost");
+    assert_eq!(cause_after(events, "notify db on far"), None);
+}
+
+#[test]
 fn a_new_dc_that_continues_its_own_plan_does_not_revive_the_work_of_a_lost_one() {
     let reasons = [NEW_DC, "the previous plan was interrupted"];
     let events = vec![
