@@ -46,7 +46,8 @@ fn select(context: &mut Context, is_wanted: impl Fn(Ability, &str) -> bool) -> R
 fn mask(ledger: &mut Ledger, scrubber: &Scrubber) {
     for run in &mut ledger.runs {
         let results = run.plan.steps.iter_mut().filter_map(|step| step.result.as_mut());
-        for finding in results.flat_map(|result| &mut result.findings).chain(&mut run.surprise) {
+        let stops = run.interruptions.iter_mut().chain(&mut run.surprise);
+        for finding in results.flat_map(|result| &mut result.findings).chain(stops) {
             if let Finding::HookFailed { output: text, .. }
             | Finding::OperationFailed { reason: text, .. }
             | Finding::FencingFailed { reason: text, .. }

@@ -5,6 +5,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::finding::Finding;
+use super::report::LongestOutage;
 use super::run::{Kind, Left, Phase, Run, State, Step};
 use crate::time::Time;
 
@@ -34,20 +35,14 @@ pub struct RunReport<'a> {
     steps: &'a [Step],
     /// The longest outage of each service.
     outages: Vec<LongestOutage<'a>>,
+    /// The last findings that stopped the run before it was resumed, oldest first.
+    interruptions: Vec<DescribedFinding<'a>>,
     /// The findings of all steps.
     findings: Vec<DescribedFinding<'a>>,
     /// The finding that stopped the run. It is also the last of `findings`.
     surprise: Option<DescribedFinding<'a>>,
     /// The state of the cluster after a run that has stopped or was aborted.
     left: Option<&'a Left>,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-struct LongestOutage<'a> {
-    service: &'a str,
-    outage_ms: u64,
-    /// The step of the outage, counted from 1.
-    step: usize,
 }
 
 /// A finding with its description.
@@ -70,7 +65,6 @@ impl<'a> RunReport<'a> {
     fn of(run: &'a Run) -> Self {
         let described =
             |finding: &'a Finding| DescribedFinding { finding, text: finding.to_string() };
-        let outage = |(service, (outage_ms, step))| LongestOutage { service, outage_ms, step };
         Self {
             kind: run.plan.kind,
             number: run.number,
@@ -84,7 +78,8 @@ impl<'a> RunReport<'a> {
             phase: run.state.is_active().then_some(run.position.phase),
             standby: run.position.holds.standby.as_deref(),
             steps: &run.plan.steps,
-            outages: run.longest_outages().into_iter().map(outage).collect(),
+            outages: run.longest_outages(),
+            interruptions: run.interruptions.iter().map(described).collect(),
             findings: run.findings().map(described).collect(),
             surprise: run.surprise.as_ref().map(described),
             left: run.left.as_ref(),

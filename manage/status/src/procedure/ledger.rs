@@ -22,6 +22,9 @@ pub const STEPS_MAX: usize = 2_000;
 /// The number of proofs that are kept. Those of deleted resources are the oldest, and go first.
 const PROOFS_MAX: usize = 4_096;
 
+/// The number of interruptions that a run keeps.
+const INTERRUPTIONS_MAX: usize = 10;
+
 /// The last run of each kind, and the proofs of all drills.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ledger {
@@ -193,6 +196,7 @@ impl Ledger {
             plan,
             position: Position::default(),
             surprise: None,
+            interruptions: Vec::new(),
             left: None,
         });
         Ok(())
@@ -237,7 +241,9 @@ impl Run {
         let attempt = attempt.saturating_add(1);
         self.position = Position { step, attempt, holds, replicas, ..Position::default() };
         (self.user, self.state, self.plan.settings) = (user, State::Running, plan.settings);
-        (self.surprise, self.left, self.end_time) = (None, None, None);
+        self.interruptions.extend(self.surprise.take());
+        self.interruptions.drain(..self.interruptions.len().saturating_sub(INTERRUPTIONS_MAX));
+        (self.left, self.end_time) = (None, None);
         Ok(())
     }
 
@@ -351,7 +357,7 @@ mod tests {
                 service: (*service).to_owned(),
                 outage_ms: *outage_ms,
                 is_repeated: false,
-                is_unfinished: false,
+                is_unfinished: *service == "db",
             };
             let Request::Advance { mut advance } = stop(ledger.revision, None) else { panic!() };
             advance.position.step = 0;
@@ -365,7 +371,14 @@ mod tests {
         apply(&mut ledger, Request::Resume { number: 1, plan }).unwrap();
         assert_eq!(ledger.runs[0].findings().count(), 0);
         end_attempt(&mut ledger, &[("web", 70)], Vec::new());
-        assert_eq!(ledger.runs[0].longest_outages(), [("db", (900, 1)), ("web", (70, 1))].into());
+        let lines = ledger.runs[0].conclusion();
+        let outages =
+            ["Longest outages:", "  * db: at least 900 ms (step 1)", "  * web: 70 ms (step 1)"];
+        assert_eq!(lines[1..4], outages);
+        assert_eq!(
+            lines[4..6],
+            ["Resumed after:".to_owned(), format!("  * {}", Finding::HoldRemoved)]
+        );
     }
 
     #[test]

@@ -16,6 +16,7 @@ pub use finding::{Awaited, Finding};
 pub use holds::{Holds, Pin};
 pub use ledger::{Advance, Entry, Ledger, Refusal, Request};
 pub use proofs::{Proof, Proved};
+pub use report::LongestOutage;
 pub use run::{
     Baseline, CheckResult, Estimate, Kind, Left, Operation, Outage, Phase, Plan, Position, Run,
     Settings, State, Step, StepResult, Task, TimedOperation,

@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use model::Interval;
+use schemars::JsonSchema;
+use serde::Serialize;
 
 use super::finding::Finding;
 use super::run::{
@@ -47,6 +49,25 @@ impl Estimate {
         };
         let again = if self.is_repeated { " and again when it moves back" } else { "" };
         format!("{} for {time}{again}", self.service)
+    }
+}
+
+/// The longest outage of a service during a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct LongestOutage<'a> {
+    pub service: &'a str,
+    pub outage_ms: u64,
+    /// The step of the outage, counted from 1.
+    pub step: usize,
+    /// `true` if the end of an outage was not measured, so that the longest can be longer.
+    pub is_unfinished: bool,
+}
+
+impl LongestOutage<'_> {
+    /// Describes the duration.
+    pub fn length(&self) -> String {
+        let bound = if self.is_unfinished { "at least " } else { "" };
+        format!("{bound}{}", duration(self.outage_ms))
     }
 }
 
@@ -149,18 +170,21 @@ impl Run {
         }
     }
 
-    /// Returns the longest outage of each service, with the number of the step that caused it.
-    pub fn longest_outages(&self) -> BTreeMap<&str, (u64, usize)> {
-        let mut longest = BTreeMap::new();
-        for (number, step) in (1..).zip(&self.plan.steps) {
-            for outage in step.result.iter().flat_map(|result| &result.outages) {
-                let known = longest.entry(outage.service.as_str()).or_insert((0, number));
-                if outage.outage_ms > known.0 {
-                    *known = (outage.outage_ms, number);
-                }
+    /// Returns the longest outage of each service, in the order of their names.
+    pub fn longest_outages(&self) -> Vec<LongestOutage<'_>> {
+        let mut longest: BTreeMap<&str, LongestOutage<'_>> = BTreeMap::new();
+        for (step, one) in (1..).zip(&self.plan.steps) {
+            for outage in one.result.iter().flat_map(|result| &result.outages) {
+                let Outage { ref service, outage_ms, is_unfinished, .. } = *outage;
+                let found = LongestOutage { service, outage_ms, step, is_unfinished };
+                let known = longest.entry(service).or_insert(found);
+                // An unfinished outage may have outlasted a longer one that was measured.
+                let is_unfinished = is_unfinished || known.is_unfinished;
+                let longer = if outage_ms > known.outage_ms { found } else { *known };
+                *known = LongestOutage { is_unfinished, ..longer };
             }
         }
-        longest
+        longest.into_values().collect()
     }
 
     /// Describes the state that an unfinished run has left, and the ways to go on.
@@ -208,8 +232,8 @@ impl Run {
             lines.extend((!items.is_empty()).then(|| heading.to_owned()));
             lines.extend(items.into_iter().map(|item| format!("  * {item}")));
         };
-        let outage = |(service, (ms, step)): (&str, (u64, usize))| {
-            format!("{service}: {} (step {step})", duration(ms))
+        let outage = |one: LongestOutage<'_>| {
+            format!("{}: {} (step {})", one.service, one.length(), one.step)
         };
         let mut outages: Vec<String> = self.longest_outages().into_iter().map(outage).collect();
         let checked = |(number, step): (usize, &Step)| {
@@ -217,9 +241,12 @@ impl Run {
         };
         let longest = (1..).zip(&self.plan.steps).filter_map(checked).max();
         outages.extend(
-            longest.filter(|(ms, _)| *ms > 0).map(|one| outage(("seen by the check", one))),
+            longest
+                .filter(|(ms, _)| *ms > 0)
+                .map(|(ms, step)| format!("seen by the check: {} (step {step})", duration(ms))),
         );
         section("Longest outages:", outages);
+        section("Resumed after:", self.interruptions.iter().map(Finding::to_string).collect());
         section("Findings:", self.findings().map(Finding::to_string).collect());
         section("State at its end:", self.aftermath());
         match self.state {

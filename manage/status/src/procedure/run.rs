@@ -305,6 +305,9 @@ pub struct Run {
     pub position: Position,
     /// The reason why the run has stopped.
     pub surprise: Option<Finding>,
+    /// The last reasons why the run stopped before it was resumed, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub interruptions: Vec<Finding>,
     pub left: Option<Left>,
 }
 

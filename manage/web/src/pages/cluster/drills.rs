@@ -4,7 +4,6 @@ use std::ops::Range;
 
 use admin::procedure::{Ability, ProofState, ProofStatus};
 use maud::{Html, html};
-use model::Interval;
 use status::procedure::{self, Finding, Kind, Ledger, Run, Step};
 
 use super::{abort, frame};
@@ -75,10 +74,11 @@ fn report(run: &Run) -> Html {
         procedure::State::Done => State::Warning,
     };
     let findings: Vec<Html> = run.findings().map(finding).collect();
-    let outage = |(service, (ms, step)): (&str, (u64, usize))| {
-        html! { (ui::resource_link(service)) ": " (Interval(ms).readable()) span.secondary { " in step " (step) } }
+    let outage = |one: procedure::LongestOutage<'_>| {
+        html! { (ui::resource_link(one.service)) ": " (one.length()) span.secondary { " in step " (one.step) } }
     };
     let outages: Vec<Html> = run.longest_outages().into_iter().map(outage).collect();
+    let interruptions: Vec<Html> = run.interruptions.iter().map(finding).collect();
     let aftermath: Vec<Html> = run.aftermath().iter().map(|line| html! { (line) }).collect();
     html! {
         p.headline {
@@ -89,6 +89,7 @@ fn report(run: &Run) -> Html {
             }
         }
         (list("Findings", &findings))
+        (list("Resumed after", &interruptions))
         (list("State at its end", &aftermath))
         (steps(run))
         (list("Longest outages", &outages))
