@@ -157,7 +157,7 @@ impl StepEvents {
         let services = services::all(cluster.status());
         let power_loss = self.power_loss(cluster, (task, baseline));
         let outage = |service: &Service| {
-            let was_present = service.parts.is_subset(&baseline.present);
+            let was_present = service.is_in(&baseline.present);
             let all = self.outages(service, power_loss, was_present, cluster.time.0);
             let (outage_ms, is_repeated) = (*all.iter().max()?, all.len() > 1);
             let is_unfinished = !is_done && !service.is_whole;
@@ -341,7 +341,7 @@ mod tests {
             time: Time::from_unix_ms(BEGIN),
             last_events: last_numbers(&events[..1]),
             boots: BTreeMap::new(),
-            present: ["web".to_owned()].into(),
+            present: ["web", "db"].map(str::to_owned).into(),
             operations: [planned("stop", "n1"), planned("start", "n2")].into(),
         };
         StepEvents::since(&baseline, &events).result(&cluster.view(), (task, &baseline), is_done)
@@ -391,6 +391,19 @@ mod tests {
             let result = measure_in(cluster, (&task, false), &[lost]);
             assert_eq!((outage(&result).0, result.outages[0].is_unfinished), (8_500, true));
         }
+    }
+
+    #[test]
+    fn a_fencing_causes_no_outage_of_a_clone_that_was_never_promoted() {
+        let mut cluster = TestCluster::new(2, &[], "");
+        cluster.add_database();
+        cluster.add_constraint(
+            "<rsc_location id='never' rsc='db-clone' role='Promoted' node='n1' score='-INFINITY'/>",
+        );
+        cluster.settle();
+        assert!(!services::all(cluster.view().status())[0].is_whole);
+        let task = Task::Fence { node: "n2".to_owned(), is_emptied: true };
+        assert_eq!(measure_in(cluster, (&task, true), &[]).outages, []);
     }
 
     #[test]

@@ -27,6 +27,12 @@ pub(crate) struct Service {
 }
 
 impl Service {
+    /// Returns `true` if the service was available when [`present`] returned this set. A promotable
+    /// one must have had a promoted instance.
+    pub(crate) fn is_in(&self, present: &BTreeSet<String>) -> bool {
+        present.contains(&self.id) || (!self.is_promotable && self.parts.is_subset(present))
+    }
+
     /// Returns the actions that begin and end an outage.
     pub(crate) fn outage_actions(&self) -> [&'static str; 2] {
         if self.is_promotable { ["demote", "promote"] } else { ["stop", "start"] }

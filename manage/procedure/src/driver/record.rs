@@ -167,7 +167,7 @@ impl Poll<'_> {
 
     fn was_present(&self, service: &services::Service) -> bool {
         let mut baseline = self.run.position.baseline.iter();
-        baseline.any(|baseline| service.parts.is_subset(&baseline.present))
+        baseline.any(|baseline| service.is_in(&baseline.present))
     }
 
     /// Records the end of an interrupted run, and the state that it leaves.

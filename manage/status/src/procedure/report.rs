@@ -72,10 +72,9 @@ impl LongestOutage<'_> {
 }
 
 impl Outage {
-    fn text(&self, is_step_done: bool) -> String {
+    fn text(&self) -> String {
         let was_down = match (self.is_unfinished, self.is_repeated) {
-            (true, _) if is_step_done => "was down for at least",
-            (true, _) => "was still down after",
+            (true, _) => "was down for at least",
             (false, true) => "was down more than once, for up to",
             (false, false) => "was down for",
         };
@@ -110,7 +109,7 @@ impl StepResult {
         let verdict = if self.is_done { "done in" } else { "interrupted after" };
         let mut parts = vec![format!("{verdict} {}", duration(self.duration_ms))];
         parts.extend(self.fencing_ms.map(|ms| format!("the fencing took {}", duration(ms))));
-        parts.extend(self.outages.iter().map(|outage| outage.text(self.is_done)));
+        parts.extend(self.outages.iter().map(Outage::text));
         parts.extend(self.client_outage_ms.map(|ms| match ms {
             0 => "the check saw no outage".to_owned(),
             ms => format!("the check failed for {}", duration(ms)),

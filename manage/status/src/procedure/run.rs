@@ -134,7 +134,8 @@ pub struct Step {
     pub expected: Vec<Estimate>,
     /// The abilities that are proved once this step and all before it have succeeded.
     pub proves: Vec<Proved>,
-    /// The result of the last attempt, with the longest outages of all attempts. `None` in a plan, and until the step has ended.
+    /// The result of the last attempt, with the longest outages of all attempts. `None` in a plan,
+    /// and until the first attempt has ended.
     pub result: Option<StepResult>,
 }
 
