@@ -176,10 +176,10 @@ impl NodeCore {
             let name = Text::node(self.name_of(winner));
             let message = text!(
                 "the nodes changed the configuration apart from each other, and the \
-                 configuration of {name} is now used. This node's former configuration is the \
-                 newest cib-{why}-*.xml in /var/lib/pacemaker/cib. If a .patch file of the same \
-                 name exists, 'cibadmin --patch --xml-file FILE' reapplies the changes that were \
-                 made here",
+                 configuration of {name} replaced the other one. The nodes that had the other one \
+                 keep it as the newest cib-{why}-*.xml in /var/lib/pacemaker/cib. If a .patch file \
+                 of the same name exists, 'cibadmin --patch --xml-file FILE' reapplies their \
+                 changes",
                 name,
                 why
             );
