@@ -322,7 +322,11 @@ impl World {
     fn settled_location(&self, number: usize, resource: &str) -> TestResult<Option<usize>> {
         let home = self.cluster.host_of(number, resource)?;
         let operations = self.run(number, &format!("crm_resource -O -r {resource}"))?;
-        Ok(home.filter(|_| !operations.stdout.contains("): pending")))
+        if home.is_none() || operations.stdout.contains("): pending") {
+            return Ok(None);
+        }
+        // A start that the executor has refused is no longer pending, either.
+        Ok(self.cluster.host_of(number, resource)?.filter(|again| home == Some(*again)))
     }
 
     /// Waits until `resource` has finished starting, and returns the number of its host.
